@@ -1,10 +1,11 @@
 // Repeats the golden runs with the module of the web folder, and compares every digest with the native one.
 // Usage: node .ci/web-digests.mjs FOLDER [SCENARIO...]
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const [folder, ...chosen] = process.argv.slice(2);
-const source = (path) => readFileSync(new URL(`../${path}`, import.meta.url), "utf8");
+const url = (path) => new URL(`../${path}`, import.meta.url);
+const source = (path) => readFileSync(url(path), "utf8");
 
 // The overrides are read from the native test, so that both always make the same runs.
 const test = source("sim-core/tests/it/golden.rs").replace(/^\s*\/\/.*\n/gm, "");
@@ -28,7 +29,8 @@ lightcone.initSync({ module: readFileSync(join(folder, "lightcone_bg.wasm")) });
 
 let equal = 0;
 for (const name of chosen.length > 0 ? chosen : golden.keys()) {
-  const text = source(`scenarios/${name}.ron`);
+  const paths = ["scenarios", "sim-core/tests/scenarios"].map((parent) => `${parent}/${name}.ron`);
+  const text = source(paths.find((path) => existsSync(url(path))) ?? paths[0]);
   if (text.includes("${LIGHTCONE_DATA}")) {
     console.log(`${name}: it reads recorded blocks, and the module has no files`);
     continue;

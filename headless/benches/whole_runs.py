@@ -58,10 +58,11 @@ def cost(command: Sequence[str]) -> Cost:
 
 
 def run_command(program: Path, scenario: str, threads: int, changes: Sequence[str]) -> list[str]:
-    """The command that runs a scenario of this folder, or a shipped one. An earlier commit runs its own version."""
-    own = program.parent.parent.parent / HERE.relative_to(ROOT) / f"{scenario}.ron"
-    file = own if own.exists() else HERE / own.name
-    command = [str(program), "run", str(file) if file.exists() else scenario, "--quiet", "--threads", str(threads)]
+    """The command that runs a scenario of this folder, a shipped one or a test's. An earlier commit runs its own."""
+    checkout = program.parent.parent.parent
+    folders = [checkout / HERE.relative_to(ROOT), HERE, checkout / "scenarios", ROOT / "sim-core/tests/scenarios"]
+    file = next((file for folder in folders if (file := folder / f"{scenario}.ron").exists()), scenario)
+    command = [str(program), "run", str(file), "--quiet", "--threads", str(threads)]
     return command + [word for change in changes for word in ("--set", change)]
 
 

@@ -75,8 +75,11 @@ enum Command {
     },
     /// Print the JSON Schema of scenario files, for editors
     Schema,
-    /// List the built-in scenarios, sweeps, presets and data sets, and the scenarios in a folder
+    /// List the main built-in scenarios and sweeps, the presets and data sets, and the scenarios in a folder
     List {
+        /// List every built-in scenario and sweep, and describe the presets and data sets
+        #[arg(long)]
+        all: bool,
         /// Folder with scenario files [default: ./scenarios]
         #[arg(long)]
         dir: Option<PathBuf>,
@@ -355,7 +358,7 @@ impl Command {
             }
             Self::Explain { key } => Task::Explain { key: (!key.is_empty()).then(|| key.join(" ")) },
             Self::Schema => Task::Schema,
-            Self::List { dir } => Task::List { dir },
+            Self::List { all, dir } => Task::List { all, dir },
             Self::Find(args) => args.meant(),
             Self::Sensitivity(args) => args.meant(),
             Self::Sweep(command) => command.meant(),

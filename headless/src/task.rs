@@ -47,6 +47,8 @@ pub enum Task {
     Schema,
     /// List the available files and names.
     List {
+        /// Whether to list every built-in file, and to describe the names.
+        all: bool,
         /// Folder with scenarios, if one was named.
         dir: Option<PathBuf>,
     },

@@ -14,7 +14,7 @@
 //! | path in the package | job |
 //! |---|---|
 //! | `src/reference` | sends the same messages in Lightcone and, packet by packet, over a real QUIC stack |
-//! | `src/studies` | generates the results in `docs/studies`, for the program `studies` |
+//! | `src/studies` | generates the studies in `docs/studies` and `report`, for the program `studies` |
 //! | `specification` | replays logs of the fork choice in Ethereum's executable specification |
 //! | `peers` | compares Lightcone with other simulators (`docs/other-simulators.md`); outside the default build |
 //! | `gossipsub` | runs the real `libp2p-gossipsub`; outside the default build |

@@ -9,8 +9,8 @@ use std::path::Path;
 
 const SHIPPED: [&str; 5] = [
     include_str!("../../scenarios/quickstart.ron"),
-    include_str!("../../scenarios/serial-vs-parallel.ron"),
-    include_str!("../../scenarios/bandwidth-wall.ron"),
+    include_str!("../../sim-core/tests/scenarios/serial-vs-parallel.ron"),
+    include_str!("../../sim-core/tests/scenarios/bandwidth-wall.ron"),
     include_str!("../../scenarios/mainnet-blocks.ron"),
     include_str!("../../scenarios/region-outage.ron"),
 ];

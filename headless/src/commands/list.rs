@@ -8,54 +8,90 @@ use sim_scenario::{data, presets, question_of, reader, template};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-pub fn list(dir: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
+/// Without `all`, the built-in part fits on two screens.
+pub fn list(all: bool, dir: Option<&Path>, out: &mut dyn Write) -> Result<(), Failure> {
+    let chosen =
+        |files: &[Shipped]| Vec::from_iter(files.iter().copied().filter(|file| all || file.is_featured()));
     writeln!(out, "Built-in scenarios: `lightcone run NAME`")?;
     for topic in Category::all() {
-        writeln!(out, "\n {}", topic.title())?;
-        shipped(&topic.scenarios(), out)?;
+        writeln!(out, "{} {}", if all { "\n" } else { "" }, topic.title())?;
+        shipped(&chosen(&topic.scenarios()), out)?;
     }
     writeln!(out, "\nBuilt-in sweeps: `lightcone sweep run NAME`")?;
-    shipped(FileKind::Sweep.shipped(), out)?;
-    writeln!(out)?;
+    shipped(&chosen(FileKind::Sweep.shipped()), out)?;
     let folder = dir.unwrap_or(Path::new("scenarios"));
     match (scenario_files(folder), dir) {
+        (Ok(mut files), None) if !all => {
+            // In a checkout, this folder holds the built-in scenarios.
+            let is_shipped = |text: String| Shipped::all().any(|scenario| scenario.text == text);
+            files.retain(|file| !template::read_text(file).is_ok_and(is_shipped));
+            if !files.is_empty() {
+                scenarios(folder, &files, out)?;
+            }
+        }
         (Ok(files), _) => scenarios(folder, &files, out)?,
         (Err(_), None) => {}
         (Err(e), Some(_)) => {
             return Err(Failure::BadInput(format!("{}: cannot be listed: {e}", folder.display())));
         }
     }
-    writeln!(out, "Presets (base)")?;
-    for preset in presets::all() {
-        writeln!(out, "  {:<22} {}", preset.name, first_sentence(&preset.description()))?;
+    let groups = names().map_err(|error| Failure::Failed(error.to_string()))?;
+    if all {
+        for (kind, key, entries) in groups {
+            writeln!(out, "\n{kind} ({key})")?;
+            entries.iter().try_for_each(|(name, description)| writeln!(out, "  {name:<22} {description}"))?;
+        }
+        return Ok(());
     }
-    let broken = |e: data::DataError| Failure::Failed(e.to_string());
-    writeln!(out, "\nLatency tables (network.latency)")?;
+    writeln!(out, "\nPresets and data sets, by key")?;
+    for (_, key, entries) in groups {
+        let names: Vec<String> = entries.into_iter().map(|(name, _)| name).collect();
+        writeln!(out, "  {key:<17}  {}", names.join(", "))?;
+    }
+    let files = FileKind::Scenario.shipped().iter().chain(FileKind::Sweep.shipped());
+    let others = files.filter(|file| !file.is_featured()).count();
+    Ok(writeln!(
+        out,
+        "\n`lightcone list --all` adds {others} scenarios and sweeps, and describes the presets and data sets."
+    )?)
+}
+
+/// A kind of built-in data, the key that takes its names, and each name with a description.
+type Group = (&'static str, &'static str, Vec<(String, String)>);
+
+/// What a scenario can name.
+fn names() -> Result<[Group; 6], data::DataError> {
+    let entry = |name: &str, description: &str| (name.to_owned(), description.to_owned());
+    let (mut tables, mut mixes, mut classes) = (Vec::new(), Vec::new(), Vec::new());
     for name in data::latency_table_names() {
-        let table = data::latency_table(name).map_err(broken)?;
-        let regions: Vec<_> = table.regions.iter().map(|r| r.name.as_str()).collect();
-        writeln!(out, "  {name:<22} {}", regions.join(", "))?;
+        let table = data::latency_table(name)?;
+        let regions: Vec<_> = table.regions.iter().map(|region| region.name.as_str()).collect();
+        tables.push(entry(name, &regions.join(", ")));
     }
-    writeln!(out, "\nRegion mixes (nodes.regions)")?;
     for name in data::region_mix_names() {
-        let source = data::region_mix_source(name).map_err(broken)?;
-        writeln!(out, "  {name:<22} {}", short(&source))?;
+        mixes.push(entry(name, &short(&data::region_mix_source(name)?)));
     }
-    writeln!(out, "\nHardware classes (nodes.hardware)")?;
     for name in data::hardware_class_names() {
-        let class = data::hardware_class(name).map_err(broken)?;
-        writeln!(out, "  {name:<22} {}", short(&class.source))?;
+        classes.push(entry(name, &short(&data::hardware_class(name)?.source)));
     }
-    writeln!(out, "\nCost profiles (execution.profile)")?;
+    let (mut chains, mut profiles, mut rollups) = (Vec::new(), Vec::new(), Vec::new());
+    for preset in presets::all() {
+        chains.push(entry(preset.name, first_sentence(&preset.description())));
+    }
     for name in profile::names() {
-        let source = profile::named(name).map(|p| p.source).unwrap_or_default();
-        writeln!(out, "  {name:<22} {}", short(&source))?;
+        profiles.push(entry(name, &short(&profile::named(name).map(|p| p.source).unwrap_or_default())));
     }
-    writeln!(out, "\nRollup presets (rollups.N.preset)")?;
     for preset in rollup_presets::all() {
-        writeln!(out, "  {:<22} {}", preset.name, first_sentence(&preset.source))?;
+        rollups.push(entry(&preset.name, first_sentence(&preset.source)));
     }
-    Ok(())
+    Ok([
+        ("Presets", "base", chains),
+        ("Latency tables", "network.latency", tables),
+        ("Region mixes", "nodes.regions", mixes),
+        ("Hardware classes", "nodes.hardware", classes),
+        ("Cost profiles", "execution.profile", profiles),
+        ("Rollup presets", "rollups.N.preset", rollups),
+    ])
 }
 
 /// The built-in files, each with its question.
@@ -68,7 +104,7 @@ fn shipped(listed: &[Shipped], out: &mut dyn Write) -> io::Result<()> {
 }
 
 fn scenarios(folder: &Path, files: &[PathBuf], out: &mut dyn Write) -> io::Result<()> {
-    writeln!(out, "Scenarios in {}", folder.display())?;
+    writeln!(out, "\nScenarios in {}", folder.display())?;
     if files.is_empty() {
         writeln!(out, "  none; `lightcone new FILE` writes one to start from")?;
     }
@@ -81,7 +117,7 @@ fn scenarios(folder: &Path, files: &[PathBuf], out: &mut dyn Write) -> io::Resul
         };
         writeln!(out, "  {name:<22} {question}")?;
     }
-    writeln!(out)
+    Ok(())
 }
 
 fn scenario_files(folder: &Path) -> io::Result<Vec<PathBuf>> {

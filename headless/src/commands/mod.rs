@@ -49,7 +49,7 @@ pub fn execute(task: Task, out: &mut dyn Write) -> Result<(), Failure> {
         Task::Link { file, site } => link::link(&file, &site, out),
         Task::Explain { key } => explain::explain(key.as_deref(), out),
         Task::Schema => Ok(writeln!(out, "{:#}", sim_core::explain::schema())?),
-        Task::List { dir } => list::list(dir.as_deref(), out),
+        Task::List { all, dir } => list::list(all, dir.as_deref(), out),
         Task::Find(task) => find::find(&task, out),
         Task::Sensitivity(task) => sensitivity::sensitivity(&task, out),
         Task::Sweep(task) => sweep::sweep(&task, out),

@@ -7,7 +7,7 @@ use crate::terminal;
 use sim_core::link::Link;
 use sim_model::keys as error;
 use sim_scenario::presets;
-use sim_scenario::shipped::{FileKind, Shipped};
+use sim_scenario::shipped::{self, FileKind, Shipped};
 use std::io::Write;
 use std::path::Path;
 
@@ -46,6 +46,9 @@ fn linked(url: &str) -> Result<String, Failure> {
 fn named(name: &str) -> Result<(FileKind, Shipped), Failure> {
     let name = name.strip_suffix(".ron").unwrap_or(name);
     super::refuse_renamed_preset(name)?;
+    if let Some(notice) = shipped::replacement(Path::new(name)) {
+        return Err(Failure::BadInput(format!("--from {name}: {notice}")));
+    }
     let kinds = [FileKind::Scenario, FileKind::Sweep];
     let shipped_file = kinds.into_iter().find_map(|kind| Some((kind, kind.named(name)?)));
     let starting_point =
@@ -55,7 +58,7 @@ fn named(name: &str) -> Result<(FileKind, Shipped), Failure> {
             kinds.iter().flat_map(|kind| kind.shipped()).map(|shipped| shipped.name.to_owned()).collect();
         let meant = error::closest(name, &names).map_or_else(String::new, |n| format!("; did you mean `{n}`?"));
         Failure::BadInput(format!(
-            "--from {name}: no built-in scenario or sweep has that name{meant}\n  help: `lightcone list` shows their names"
+            "--from {name}: no built-in scenario or sweep has that name{meant}\n  help: `lightcone list --all` shows their names"
         ))
     })
 }

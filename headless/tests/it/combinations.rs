@@ -1,4 +1,4 @@
-//! The manual's page of what combines with what. Each cell is what resolving a small scenario gives.
+//! What combines with what. Each cell of `tests/combinations.txt` is what resolving a small scenario gives.
 
 use crate::manual;
 use sim_core::{Changes, Library, Scenario};
@@ -147,15 +147,15 @@ fn table(title: &str, keys: &str, rows: &[Part], columns: &[Part]) -> String {
 }
 
 #[test]
-fn the_page_of_combinations_is_what_scenarios_resolve_to() {
+fn each_combination_is_accepted_or_refused_with_its_reason() {
     let page = [
-        "# What combines with what\n\nThis page is generated: each cell is a small scenario, and each reason is the message with which it is refused.\n\
-         A \"yes\" means that the scenario is accepted. The page of each feature says what its model leaves out.\n".to_owned(),
+        "# What combines with what\n\nEach cell is a small scenario, and each reason is the message with which it is refused.\n\
+         Regenerate the tables with LIGHTCONE_BLESS=1.\n".to_owned(),
         table("The path of a block", "", &ON_THE_PATH, &PROTOCOLS),
         table("Venues of an economy", ECONOMY, &IN_AN_ECONOMY, &ORDERINGS),
         table("Venues and their L1", ECONOMY, &ON_THE_L1, &ORDERINGS),
         table("Fleets with a demand of their own", OWN_DEMAND, &OF_A_FLEET, &ORDERINGS[..3]),
         table("Pools", ECONOMY, &ON_POOLS, &POOLS),
     ];
-    manual::assert_current("combinations.md", &page.concat());
+    manual::assert_current("../headless/tests/combinations.txt", &page.concat());
 }

@@ -9,7 +9,7 @@ use sim_scenario::{presets, reader};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A key is a common one if this many shipped scenarios set it.
-const COMMON_FROM: usize = 10;
+const COMMON_FROM: usize = 7;
 
 /// Fewer keys are printed again, which is shorter than a reference to them.
 const SHARED_FROM: usize = 2;
@@ -218,7 +218,7 @@ fn the_key_reference_is_what_explain_prints() {
         "# Scenario keys\n\nThis page is generated from the source. `lightcone explain KEY` also prints a key's form, and \
          `lightcone explain TERM`\nsearches the descriptions, as in `lightcone explain FOCIL`. [Scenario files](scenarios.md) describes \
          the format.\nThe column \"value\" has what is in effect in a scenario that sets nothing. `lightcone check --resolved FILE` prints the\nvalues of any other.\n\n## The keys that most scenarios need\nA scenario only sets what differs from its preset, so \
-         it needs few keys. Each of these is set by at least {COMMON_FROM} of the\n[shipped scenarios](shipped.md). The sections below \
+         it needs few keys. Each of these is set by at least {COMMON_FROM} of the\nshipped scenarios. The sections below \
          have all keys.\n\n| key | meaning |\n|---|---|\n"
     );
     for key in reference.common() {

@@ -1,5 +1,6 @@
 //! The program as a whole: its output and its exit code.
 
+use sim_scenario::shipped::FileKind;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Output;
@@ -230,9 +231,9 @@ fn what_comes_with_the_program_is_there_by_name_in_an_empty_folder() {
     let (code, job, _) = call(&["sweep", "emit", "slurm", "cores-x-bandwidth"]);
     assert!(code == Some(0) && job.contains("lightcone sweep run cores-x-bandwidth --out /"), "{job}");
     let (code, text, _) =
-        call(&[&["diff", "quickstart", "bandwidth-wall", "--set", "compare=[]"][..], &TINY].concat());
+        call(&[&["diff", "quickstart", "how-fast", "--set", "compare=[]"][..], &TINY].concat());
     assert!(code == Some(0) && text.contains("\nhistories: "), "{text}");
-    let (code, text, _) = call(&["list"]);
+    let (code, text, _) = call(&["list", "--all"]);
     assert!(code == Some(0) && text.contains("  quickstart ") && text.contains("  mesh-degree "), "{text}");
 }
 
@@ -296,7 +297,7 @@ fn a_file_wins_over_a_shipped_scenario_of_its_name_and_that_is_told() {
         assert_eq!(model["seed"], 77);
         assert!(messages.starts_with("note: the file `quickstart.ron` is used"), "{messages}");
     }
-    let (_, text, messages) = told(called_in(folder.path(), &["check", "bandwidth-wall"]));
+    let (_, text, messages) = told(called_in(folder.path(), &["check", "how-fast"]));
     assert!(text.ends_with("\nfine\n") && messages.is_empty(), "{text}{messages}");
 }
 
@@ -308,7 +309,7 @@ fn a_name_that_is_none_is_refused_with_what_was_meant() {
         (&["run", "cores-x-bandwidth"], "`lightcone sweep run cores-x-bandwidth`"),
         (&["sweep", "run", "core-x-bandwidth"], "`cores-x-bandwidth`"),
         (&["sweep", "plan", "quickstart"], "`lightcone run quickstart`"),
-        (&["diff", "quickstart", "bandwith-wall"], "`bandwidth-wall`"),
+        (&["diff", "quickstart", "how-fsat"], "`how-fast`"),
         (&["new", "--from", "quickstrat"], "`quickstart`"),
     ] {
         let message = refused(args);
@@ -469,13 +470,96 @@ fn explain_finds_keys_by_the_names_of_the_field() {
 
 #[test]
 fn list_shows_scenarios_with_their_question() {
-    let text = fine(&["list"]);
+    let text = fine(&["list", "--all"]);
     for snippet in
         ["quickstart.ron", "what limits", "aws-2026", "attester", "ideal-ethereum", "reth-trie-2026"]
     {
         assert!(text.contains(snippet), "{snippet}");
     }
     assert!(refused(&["list", "--dir", "no-such-folder"]).contains("no-such-folder"));
+}
+
+#[test]
+fn list_fits_on_two_screens_and_all_adds_the_rest() {
+    let [brief, all] = [&["list"][..], &["list", "--all"]].map(fine);
+    assert!(brief.lines().count() <= 2 * 25, "{brief}");
+    let mut others = 0;
+    for file in FileKind::Scenario.shipped().iter().chain(FileKind::Sweep.shipped()) {
+        let row = format!("\n  {}  ", file.name);
+        assert!(all.contains(&row) && brief.contains(&row) == file.is_featured(), "{}", file.name);
+        others += usize::from(!file.is_featured());
+    }
+    for snippet in
+        [&format!("--all` adds {others} "), "aws-2026", "attester", "ideal-ethereum", "reth-trie-2026"]
+    {
+        assert!(brief.contains(snippet), "{snippet}");
+    }
+    // A user's own files are listed without the option, also under a shipped name.
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::create_dir(folder.path().join("scenarios")).unwrap();
+    file(&folder, "scenarios/quickstart.ron", "// Question: is it mine?\n()");
+    assert!(told(called_in(folder.path(), &["list"])).1.contains("is it mine?"));
+}
+
+#[test]
+fn the_name_of_a_replaced_scenario_is_refused_with_its_replacement() {
+    let folder = tempfile::tempdir().unwrap();
+    let sweep = file(&folder, "mine.ron", r#"(version: 2, scenario: "fragmentation", axes: [])"#);
+    for args in [
+        &["run", "fragmentation"][..],
+        &["check", "fragmentation.ron"],
+        &["link", "fragmentation"],
+        &["diff", "quickstart", "fragmentation"],
+        &["find", "chain.gas_limit", "fragmentation", "--until", "missed_votes <= 1 %"],
+        &["new", "--from", "fragmentation"],
+        &["sweep", "plan", &sweep],
+    ] {
+        let message = refused(args);
+        assert!(
+            message.contains("`fragmentation` was replaced by `speed-and-bandwidth`"),
+            "{args:?}: {message}"
+        );
+    }
+    // This is a user's file.
+    assert!(!refused(&["run", "mine/fragmentation.ron"]).contains("replaced"));
+}
+
+#[test]
+fn results_sweeps_and_links_of_a_replaced_scenario_open_without_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let call = |line: &str| {
+        let (code, text, messages) = told(called_in(folder.path(), &Vec::from_iter(line.split(' '))));
+        assert_eq!(code, Some(0), "{line}: {messages}");
+        text
+    };
+    // A file without an extension is stored under its bare name, as the built-in scenario was.
+    let text = small(FULL_MESH);
+    let scenario = file(&folder, "bandwidth-wall", &text);
+    let axes = r#"axes: [(name: "speed", levels: [("1x", {}), ("2x", { "execution.speed": 2 })])]"#;
+    file(&folder, "grid.ron", &format!(r#"(version: 2, scenario: "bandwidth-wall", {axes})"#));
+    call("run bandwidth-wall --vs execution.speed=2 --replications 2 --no-probes --out run");
+    call("sweep run grid.ron --replications 2 --out sweep");
+    let link = call("link bandwidth-wall");
+    let open = || {
+        let commands = [
+            "compare run run",
+            "diff run run",
+            "sweep status sweep",
+            "sweep merge sweep",
+            "sweep report sweep",
+        ];
+        commands.into_iter().for_each(|line| _ = call(line));
+        let data = |name: &str| {
+            call(&format!("plot {name} --out {name}.svg --overwrite"));
+            std::fs::read_to_string(folder.path().join(format!("{name}.csv"))).unwrap()
+        };
+        (["run", "sweep"].map(data), std::fs::read(folder.path().join("sweep/runs.parquet")).unwrap())
+    };
+    let before = open();
+    std::fs::remove_file(scenario).unwrap();
+    assert!(told(called_in(folder.path(), &["check", "bandwidth-wall"])).2.contains("was replaced by"));
+    assert!(open() == before);
+    assert_eq!(call(&format!("new --from {}", link.trim())), text);
 }
 
 #[test]

@@ -17,6 +17,49 @@ const ENDINGS: [&str; 2] = ["ron", "json"];
 /// The most files of a folder that are searched for a similar name.
 const SEARCHED_MAX: usize = 1_000;
 
+/// The scenarios and sweeps that `lightcone list` shows without `--all`.
+const FEATURED: [&str; 13] = [
+    "quickstart",
+    "newcomer",
+    "speed-and-bandwidth",
+    "how-fast",
+    "bridges",
+    "split-liquidity",
+    "todays-rollups",
+    "monad",
+    "payload-in-parts",
+    "worst-blocks",
+    "timing-games",
+    "cores-x-bandwidth",
+    "fragmentation-map",
+];
+
+/// The scenarios that only earlier releases have, each with the one that covers its subject now.
+const REPLACED: [(&str, &str); 22] = [
+    ("access-lists", "how-fast"),
+    ("bandwidth-wall", "how-fast"),
+    ("based-venue", "based-rollup"),
+    ("blobs-on-home-lines", "gas-and-blobs"),
+    ("concentrated-liquidity", "split-liquidity"),
+    ("deferred-execution", "how-fast"),
+    ("fee-windows", "local-fee-markets"),
+    ("fragmentation", "speed-and-bandwidth"),
+    ("hot-neighbours", "local-fee-markets"),
+    ("how-many-rollups", "speed-and-bandwidth"),
+    ("late-proposer", "timing-games"),
+    ("one-parallel-chain-vs-n-rollups", "split-liquidity"),
+    ("parallel-chain-at-its-limit", "speed-and-bandwidth"),
+    ("parallel-root", "io-bound"),
+    ("rollup-growth", "speed-and-bandwidth"),
+    ("serial-vs-parallel", "how-fast"),
+    ("shorter-slots", "shorter-slots-on-mainnet"),
+    ("slowest-client", "worst-blocks"),
+    ("smaller-state", "io-bound"),
+    ("solana-rotor", "payload-in-parts"),
+    ("where-small-trades-go", "split-liquidity"),
+    ("worst-precompiles", "worst-blocks"),
+];
+
 /// A built-in scenario or sweep.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shipped {
@@ -35,6 +78,11 @@ impl Shipped {
     /// The scenario of a name.
     pub fn named(name: &str) -> Option<Self> {
         FileKind::Scenario.named(name)
+    }
+
+    /// Whether it is among the few that are listed first.
+    pub fn is_featured(self) -> bool {
+        FEATURED.contains(&self.name)
     }
 
     /// Its text for a user's copy: a sweep names a built-in scenario instead of a neighbouring file.
@@ -76,7 +124,7 @@ impl Category {
     const CHAINS: Self = Self("What limits a chain");
     const MAINNET: Self = Self("Ethereum as measured");
     /// The scenarios of the first topic, in their order.
-    const LEADING: [&str; 4] = ["quickstart", "newcomer", "fragmentation", "how-fast"];
+    const LEADING: [&str; 4] = ["quickstart", "newcomer", "speed-and-bandwidth", "how-fast"];
 
     /// All topics, in the order in which they are listed.
     pub fn all() -> impl Iterator<Item = Self> {
@@ -199,6 +247,14 @@ pub fn beside(written: &Path) -> Result<FoundFile, ScenarioError> {
     shipped.map(FoundFile::from).ok_or_else(|| absent(FileKind::Scenario, written, written))
 }
 
+/// A notice that names the replacement, if `written` is the name of a scenario that only earlier releases have.
+pub fn replacement(written: &Path) -> Option<String> {
+    let name = written.to_str()?;
+    let name = name.strip_suffix(".ron").unwrap_or(name);
+    let (former, current) = REPLACED.iter().find(|(former, _)| *former == name)?;
+    Some(format!("the scenario `{former}` was replaced by `{current}`"))
+}
+
 /// A notice if `written` is taken as a path although a built-in file has that name.
 pub fn shadowed(kind: FileKind, written: &Path) -> Option<String> {
     shadowed_from(Path::new(""), kind, written)
@@ -239,6 +295,9 @@ fn absent(kind: FileKind, path: &Path, written: &Path) -> ScenarioError {
     };
     let error = ScenarioError::new(place, "", problem);
     let stem = without_ending(path);
+    if let Some(notice) = replacement(written).filter(|_| kind == FileKind::Scenario) {
+        return error.help(notice);
+    }
     let other = if kind == FileKind::Sweep { FileKind::Scenario } else { FileKind::Sweep };
     if other.named(&stem).is_some() {
         let verb = if other == FileKind::Sweep { "sweep run" } else { "run" };
@@ -258,7 +317,7 @@ fn absent(kind: FileKind, path: &Path, written: &Path) -> ScenarioError {
     let meant = closest(&stem, &names).and_then(|name| known.into_iter().find(|(known, _)| *known == name));
     error
         .suggest(meant.map(|(_, shown)| shown))
-        .help("`lightcone list` shows the scenarios and sweeps that come with it")
+        .help("`lightcone list --all` shows the scenarios and sweeps that come with it")
 }
 
 /// A file's name without a scenario extension.
@@ -284,6 +343,15 @@ mod tests {
             cores.ends_with("only its network matters, and how does that move with bandwidth?"),
             "{cores}"
         );
+    }
+
+    #[test]
+    fn the_tables_of_names_agree_with_what_is_shipped() {
+        assert_eq!(SCENARIOS.iter().chain(SWEEPS).filter(|file| file.is_featured()).count(), FEATURED.len());
+        assert!(Category::LEADING.iter().all(|name| FEATURED.contains(name)));
+        for (former, current) in REPLACED {
+            assert!(Shipped::named(former).is_none() && Shipped::named(current).is_some(), "{former}");
+        }
     }
 
     #[test]

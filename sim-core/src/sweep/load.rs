@@ -329,7 +329,11 @@ impl Sweep {
             let problem = format!("there is no file {}", folder.join(written).display());
             ScenarioError::at(&sources, root.nearest("scenario").span, "scenario", problem)
                 .suggest(error.details().suggestion.clone())
-                .help("the path starts from the folder of the sweep file")
+                .help(
+                    shipped::replacement(written)
+                        .as_deref()
+                        .unwrap_or("the path starts from the folder of the sweep file"),
+                )
         })?;
         let copies = match start {
             Start::Stored { manifest, dir } if !manifest.inputs.is_empty() => Some(dir.join(inputs::FOLDER)),

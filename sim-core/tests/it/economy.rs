@@ -331,8 +331,8 @@ fn liquidity_that_chases_the_fees_of_congested_venues_settles() {
         "host=None",
     ];
     let changes = Changes { set: set.map(str::to_owned).into(), ..Changes::default() };
-    let mut simulation =
-        Simulation::of(Scenario::load_with("fragmentation", &changes).unwrap().base).unwrap();
+    let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/scenarios/fragmentation.ron");
+    let mut simulation = Simulation::of(Scenario::load_with(file, &changes).unwrap().base).unwrap();
     simulation.run().unwrap();
     // The demand needs five rollups at their gas target, and the network effect is too weak to keep users in a queue.
     assert!((5.0..6.0).contains(&metric(&simulation.finish(), "effective_venues")));

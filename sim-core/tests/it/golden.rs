@@ -1,4 +1,5 @@
 //! Golden runs: a reduced variant of every preset and shipped scenario, one test each; and what `check` estimates.
+//! The scenarios in `tests/scenarios` add the features that no shipped one has.
 //!
 //! A digest changes when the behaviour of the simulator does, and the [`key_metrics`] show by how much. If that was
 //! intended, say so in the changelog and write the new lines with
@@ -188,6 +189,16 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a workspace").to_path_buf()
 }
 
+/// The shipped scenarios and those of the tests.
+pub fn scenario_files() -> Vec<PathBuf> {
+    let entries = |folder| std::fs::read_dir(root().join(folder)).expect(folder);
+    let entries = ["scenarios", "sim-core/tests/scenarios"].into_iter().flat_map(entries);
+    let mut files: Vec<PathBuf> = entries.map(|entry| entry.expect("an entry").path()).collect();
+    files.retain(|path| path.extension().is_some_and(|ending| ending == "ron"));
+    files.sort();
+    files
+}
+
 /// Whether the golden files are being written again. The checks of whole files then wait for the next run.
 fn is_blessing() -> bool {
     std::env::var_os("LIGHTCONE_BLESS").is_some()
@@ -226,7 +237,8 @@ fn check(name: &str, further: &[&str]) {
         let notice = format!("skipped: {name}: LIGHTCONE_DATA not set, or without blocks\n");
         return std::io::stderr().write_all(notice.as_bytes()).expect("a notice");
     }
-    let path = root().join("scenarios").join(format!("{name}.ron"));
+    let path =
+        scenario_files().into_iter().find(|path| path.ends_with(format!("{name}.ron"))).expect("a file");
     let mut scenario = Scenario::load_with(&path, &reduced(further)).expect("a sound scenario");
     let is_whole = !EXPENSIVE.contains(&name) || sample(false, true) || is_blessing();
     if !is_whole {
@@ -290,10 +302,8 @@ fn stored_lines(file: &str, name: &str, now: &[String]) -> Vec<String> {
 
 #[test]
 fn every_preset_and_shipped_scenario_has_a_golden_run() {
-    let files = std::fs::read_dir(root().join("scenarios")).expect("scenarios");
-    let name =
-        |file: std::fs::DirEntry| Some(file.file_name().to_str()?.strip_suffix(".ron")?.replace('-', "_"));
-    let shipped: BTreeSet<String> = files.flatten().filter_map(name).collect();
+    let name = |path: &PathBuf| Some(path.file_stem()?.to_str()?.replace('-', "_"));
+    let shipped: BTreeSet<String> = scenario_files().iter().filter_map(name).collect();
     assert_eq!(shipped, NAMES.iter().map(ToString::to_string).collect());
     let presets: BTreeSet<String> = presets::all().map(|preset| preset.name.replace('-', "_")).collect();
     assert_eq!(presets, preset::NAMES.iter().map(ToString::to_string).collect());

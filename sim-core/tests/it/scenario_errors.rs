@@ -324,8 +324,8 @@ mod mutations {
 
     const TEXTS: [&str; 6] = [
         include_str!("../../../scenarios/quickstart.ron"),
-        include_str!("../../../scenarios/serial-vs-parallel.ron"),
-        include_str!("../../../scenarios/bandwidth-wall.ron"),
+        include_str!("../scenarios/serial-vs-parallel.ron"),
+        include_str!("../scenarios/bandwidth-wall.ron"),
         include_str!("../../../scenarios/mainnet-blocks.ron"),
         presets::STARTER,
         "{\"version\": 1, \"network\": {\"gossip\": {\"Gossipsub\": {\"mesh\": 4}}, \"latency\": \"\\u0030.5x\"}}",

@@ -7,7 +7,7 @@ use sim_scenario::describe::differences;
 use sim_scenario::reader::read;
 use sim_scenario::settings::different_settings;
 use sim_scenario::written::file;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 fn load(text: &str, set: &[String]) -> Result<Scenario, ScenarioError> {
     let changes = Changes { set: set.to_vec(), ..Changes::default() };
@@ -31,13 +31,8 @@ fn assert_repeats(model: &Model, whose: &str) {
 
 #[test]
 fn a_model_written_out_as_a_file_asks_for_the_same_run() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
-    let mut files: Vec<PathBuf> =
-        std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
-    files.retain(|path| path.extension().is_some_and(|ending| ending == "ron"));
-    files.sort();
     let mut models = 0;
-    for path in files {
+    for path in crate::golden::scenario_files() {
         // Recorded blocks are not part of the repository.
         if std::fs::read_to_string(&path).unwrap().contains("LIGHTCONE_DATA") {
             continue;

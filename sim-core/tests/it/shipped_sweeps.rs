@@ -1,5 +1,5 @@
 //! The shapes that the shipped sweeps show, asserted on small versions of the same files: 80 nodes, four blocks, two
-//! replications. The results of the whole grids are in `docs/studies/quickstart.md`.
+//! replications.
 
 use sim_core::sweep::grid::{Field, Grid};
 use sim_core::sweep::{Merged, RunOptions, Shard, Store, Sweep, SweepChanges, SweepProgress, merge, run};

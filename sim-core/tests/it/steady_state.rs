@@ -106,7 +106,7 @@ fn followers_with_a_slow_cpu_do_not_keep_up() {
 /// The sequencer executes 310 of 500 transactions per second, in blocks of 15 s. Only three of them end in the measured time.
 #[test]
 fn a_sequencer_with_few_long_blocks_does_not_keep_up() {
-    let text = include_str!("../../../scenarios/how-many-rollups.ron");
+    let text = include_str!("../scenarios/how-many-rollups.ron");
     assert_grows(&summary_of(text, &["rollups.0.count=1", "compare=[]"]), "soft_p95_ms", 1.0, 0.6);
 }
 

@@ -505,7 +505,7 @@ fn an_unregistered_protocol_is_found() {
 }
 
 /// What is wrong with a shipped scenario or sweep.
-fn scenario_findings(path: &str, text: &str, page: &str) -> Vec<String> {
+fn scenario_findings(path: &str, text: &str) -> Vec<String> {
     let head: Vec<&str> = text.lines().take_while(|l| l.starts_with("//")).collect();
     let mut findings = Vec::new();
     for start in ["Question:", "Answer:", "Run time:"] {
@@ -513,26 +513,26 @@ fn scenario_findings(path: &str, text: &str, page: &str) -> Vec<String> {
             findings.push(format!("{path}: the comment at its head has no line `{start}`"));
         }
     }
-    if !page.contains(&format!("`{}`", stem(path))) {
-        findings.push(format!("{path}: docs/shipped.md does not name it"));
+    let pages = head.iter().flat_map(|line| line.split(' ')).map(|word| word.trim_end_matches(['.', ',']));
+    for page in pages.filter(|word| word.ends_with(".md") && !root().join(word).is_file()) {
+        findings.push(format!("{path}: its head refers to {page}, which does not exist"));
     }
     findings
 }
 
 #[test]
-fn every_scenario_has_a_head_and_is_in_the_manual() {
-    let page = read("docs/shipped.md");
+fn every_scenario_has_a_head_whose_pages_exist() {
     let scenarios = files("scenarios", "ron");
     assert!(scenarios.len() >= 4, "{scenarios:?}");
-    tidy(scenarios.iter().flat_map(|p| scenario_findings(p, &read(p), &page)).collect());
+    tidy(scenarios.iter().flat_map(|p| scenario_findings(p, &read(p))).collect());
 }
 
 #[test]
 fn a_scenario_without_a_question_is_found() {
-    let head = "// Question: x?\n// Answer: y.\n// Run time: about 1 s.\n(";
-    assert!(scenario_findings("scenarios/a.ron", head, "see `a`").is_empty());
-    assert_eq!(scenario_findings("scenarios/a.ron", head, "").len(), 1);
-    assert_eq!(scenario_findings("scenarios/a.ron", "(\n// Question: too late\n)", "`a`").len(), 3);
+    let head = "// Question: x?\n// Answer: y. See README.md.\n// Run time: about 1 s.\n(";
+    assert!(scenario_findings("scenarios/a.ron", head).is_empty());
+    assert_eq!(scenario_findings("scenarios/a.ron", &head.replace("README", "docs/none")).len(), 1);
+    assert_eq!(scenario_findings("scenarios/a.ron", "(\n// Question: too late\n)").len(), 3);
 }
 
 /// What a contract lacks, given the module list, the hash list and the files there are.

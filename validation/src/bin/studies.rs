@@ -1,4 +1,4 @@
-//! `studies`: reruns studies and rewrites the generated parts of their pages in `docs/studies`.
+//! `studies`: reruns studies and rewrites the generated parts of their pages in `docs/studies` and `validation/report`.
 //!
 //! Exit codes: 0 done, 1 a page is stale or was edited, 2 bad input or a failed run.
 

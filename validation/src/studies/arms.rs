@@ -1,21 +1,16 @@
-//! Parts of a study that run a shipped scenario: the table of its arms, and the assumptions behind its headline.
+//! Parts of a study that run a shipped scenario and give the table of its arms.
 
-use super::{Files, Lab, markdown, serious};
-use anyhow::{Context, Result, ensure};
+use super::{Files, Lab, markdown, options, serious};
+use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use sim_core::sweep::replicated::{self, Probing};
-use sim_core::sweep::sensitivity::variations::{VariationKind, Variations};
 use sim_core::{Changes, ExperimentError, Model, Monitor, Scenario, SetupError};
 use sim_model::records::warnings::{RunWarning, RunWarningKind};
 use sim_report::figures;
 use sim_report::metrics::{self, Metric};
 use sim_report::model_error;
 use sim_report::outcome::{OutcomeTable, Values};
-use sim_scenario::tree::Sources;
 use std::collections::BTreeMap;
-
-/// An assumption is printed in bold if it changes the headline by more than this share.
-const MATTERS: f64 = 0.25;
 
 /// A scenario and what is shown of it.
 #[derive(Deserialize)]
@@ -29,18 +24,15 @@ pub(super) struct Arms {
     /// `path=value` changes to the scenario.
     #[serde(default)]
     set: Vec<String>,
-    /// The arms that are run in addition to the base; `None`: all.
+    /// Further arms, each with one `path=value` change.
     #[serde(default)]
-    only: Option<Vec<String>>,
+    vs: Vec<String>,
     /// Leaves out the bottleneck, and the runs that measure it.
     #[serde(default)]
     no_probes: bool,
-    /// Plots of the first seed's report, each with the name of its file.
+    /// Plots of the report, each with the name of its file.
     #[serde(default)]
     plots: Vec<(String, String)>,
-    /// Further assumptions, each with its `path=value` change.
-    #[serde(default)]
-    vary: Vec<(String, String)>,
 }
 
 /// The stored results of a scenario's runs, so that other columns or plots need no new runs.
@@ -80,7 +72,7 @@ impl Stored {
             printed: replicated.analysis.table.brief().metrics.iter().map(Metric::to_string).collect(),
             bottleneck: format!("{} {}", bottleneck.verdict(), bottleneck.evidence()),
             digest: replicated.records[0].digest.to_string(),
-            plots: figures::all(&replicated.records)
+            plots: figures::about(&replicated.records, &replicated.analysis.table)
                 .into_iter()
                 .map(|figure| (figure.name.to_owned(), figure.svg))
                 .collect(),
@@ -115,7 +107,7 @@ fn lacks_equilibrium(error: &ExperimentError) -> bool {
 }
 
 /// Metrics by their names, including those that the scenario defines.
-fn named(scenario: &Scenario, names: &[String]) -> Result<Vec<Metric>> {
+pub(super) fn named(scenario: &Scenario, names: &[String]) -> Result<Vec<Metric>> {
     let all = metrics::of_model(&scenario.base);
     let find = |name: &str| all.iter().find(|metric| metric.name() == name).cloned();
     names.iter().map(|name| find(name).with_context(|| format!("no metric {name}"))).collect()
@@ -133,26 +125,33 @@ impl Arms {
         let answer = self.metrics.first().map(|name| format!("answer={name:?}"));
         let defaults: Vec<String> =
             answer.into_iter().chain([format!("run.replications={}", self.seeds)]).collect();
-        let changes = Changes { set: [&defaults, &self.set[..], more].concat(), ..Changes::default() };
+        let changes = Changes {
+            set: [&defaults, &self.set[..], more].concat(),
+            vs: self.vs.clone(),
+            ..Changes::default()
+        };
         Ok(Scenario::load_with(lab.scenario(&self.scenario), &changes)?)
     }
 
-    fn chosen(&self, lab: &Lab, more: &[String]) -> Result<Scenario> {
-        let mut scenario = self.load(lab, more)?;
-        // A page's sample may leave out all arms.
-        if let Some(only) = self.only.as_ref().filter(|_| more.is_empty() || !scenario.arms.is_empty()) {
-            scenario.arms.retain(|arm| only.contains(&arm.name));
-            ensure!(scenario.arms.len() == only.len(), "{} lacks one of the arms {only:?}", self.scenario);
-        }
-        Ok(scenario)
+    pub fn command(&self) -> String {
+        let answer = Vec::from_iter(self.metrics.first().map(|name| format!("answer={name}")));
+        format!(
+            "lightcone run {}{}{} --replications {} {}{}",
+            self.scenario,
+            options("set", &[answer, self.set.clone()].concat()),
+            options("vs", &self.vs),
+            self.seeds,
+            if self.no_probes { "--no-probes" } else { "--probes" },
+            if self.metrics.len() > 1 { " --details" } else { "" },
+        )
     }
 
     pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
-        Ok(self.chosen(lab, shorter)?.plans().cloned().collect())
+        Ok(self.load(lab, shorter)?.plans().cloned().collect())
     }
 
     pub fn table(&self, lab: &Lab, files: &mut Files) -> Result<String> {
-        let scenario = self.chosen(lab, &[])?;
+        let scenario = self.load(lab, &[])?;
         let stored =
             Stored::of(lab, &scenario, if self.no_probes { Probing::Never } else { Probing::Always })?;
         for (name, file) in &self.plots {
@@ -184,41 +183,5 @@ impl Arms {
             stored.digest,
             serious(&stored.warnings)
         ))
-    }
-
-    /// The headline of the base with three times the nodes, and with each of the model's uncertain parameters changed.
-    pub fn assumptions(&self, lab: &Lab) -> Result<String> {
-        let alone = "compare=[]".to_owned();
-        let mut scenario = self.load(lab, std::slice::from_ref(&alone))?;
-        let base = &scenario.base;
-        let mut varied =
-            vec![("three times the nodes".to_owned(), format!("nodes.count={}", 3 * base.nodes.count))];
-        if base.network.window_bytes().is_some() {
-            varied.push(("no connection window".to_owned(), "network.connections.window=None".to_owned()));
-        }
-        let changed = |(name, change): &(String, String)| {
-            Ok(Model { name: name.clone(), ..self.load(lab, &[alone.clone(), change.clone()])?.base })
-        };
-        let mut arms: Vec<Model> = varied.iter().chain(&self.vary).map(changed).collect::<Result<_>>()?;
-        let mut template = sim_core::load_template(&lab.scenario(&self.scenario), Sources::default())?;
-        template.change_from_outside(&Changes { set: self.set.clone(), ..Changes::default() })?;
-        let uncertain = Variations::of(&template, base).all.into_iter();
-        let uncertain = uncertain.filter(|variation| {
-            variation.kind == VariationKind::Doubt && variation.plan.nodes.count == base.nodes.count
-        });
-        arms.extend(uncertain.map(|variation| Model { name: variation.name, ..variation.plan }));
-        scenario.arms = arms;
-
-        let headline = named(&scenario, self.metrics.get(..1).context("assumptions need a metric")?)?;
-        let outcome = Stored::of(lab, &scenario, Probing::Never)?.outcome(&scenario, &headline);
-        let (mut rows, base) = (cells(&outcome), outcome.arms[0].estimates[0].mean);
-        "assumption".clone_into(&mut rows[0][0]);
-        for (row, arm) in rows[1..].iter_mut().zip(&outcome.arms).skip(1) {
-            let change = arm.estimates[0].difference.zip(base);
-            if change.is_none_or(|(difference, base)| difference.abs() > MATTERS * base) {
-                row[0] = format!("**{}**", row[0]);
-            }
-        }
-        Ok(markdown(rows))
     }
 }

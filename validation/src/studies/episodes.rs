@@ -1,13 +1,15 @@
 //! A part of a study that compares a scenario's responses to past changes with what was measured.
 
 use super::arms::Stored;
-use super::cases::NO_EQUILIBRIUM;
 use super::{Lab, table};
 use anyhow::{Context, Result};
 use serde::Deserialize;
 use sim_core::{Changes, Model, Scenario};
 use sim_report::metrics;
 use sim_report::outcome::Estimate;
+
+/// In place of a figure.
+const NO_EQUILIBRIUM: &str = "no equilibrium";
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -2,10 +2,9 @@
 //!
 //! `find` moves one key and pools its seeds. This search moves two together, and gives each seed a frontier of its own.
 
-use super::cases::scenario;
 use super::{Lab, Results, Study, markdown, with_interval};
 use anyhow::Result;
-use sim_core::{Model, Resources, Simulation, summarise};
+use sim_core::{Changes, Model, Resources, Scenario, Simulation, summarise};
 use sim_model::kernel::math;
 use sim_model::kernel::stats::mean;
 use sim_report::metrics;
@@ -118,7 +117,9 @@ impl Row {
             format!("chain.gas_limit={:.1} Mgas", gas / 1e6),
             format!("chain.blobs.others={blobs:.0}"),
         ];
-        Ok(scenario(lab, "gas-and-blobs", 1, &[[&self.set, &set[..]].concat()])?.base)
+        let alone = ["compare=[]", "run.replications=1"].map(str::to_owned);
+        let changes = Changes { set: [&alone[..], &self.set, &set].concat(), ..Changes::default() };
+        Ok(Scenario::load_with(lab.scenario("gas-and-blobs"), &changes)?.base)
     }
 
     /// By speed and seed. A speed has none if a seed sustains nothing.

@@ -31,13 +31,13 @@ fn parts(page: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// The name and the hash of each generated part of a study's page.
 fn of_page(lab: &Lab, study: &str) -> Result<Vec<(String, String)>> {
-    let page = read(&lab.file(&format!("{study}.md")))?;
+    let page = read(&lab.page(study))?;
     Ok(parts(&page).map(|(marker, text)| (format!("{study}.md#{marker}"), hash(text))).collect())
 }
 
 /// Replaces a study's lines, after its page and files have been written.
 pub(super) fn record(lab: &Lab, study: &str, files: &Files) -> Result<()> {
-    let (path, prefix) = (lab.file(FILE), format!("{study} "));
+    let (path, prefix) = (lab.shared_file(FILE), format!("{study} "));
     let files = files.iter().map(|(name, text)| (name.clone(), hash(text)));
     let new =
         of_page(lab, study)?.into_iter().chain(files).map(|(name, hash)| format!("{prefix}{name} {hash}"));
@@ -53,12 +53,13 @@ pub(super) fn record(lab: &Lab, study: &str, files: &Files) -> Result<()> {
 /// # Errors
 /// A file cannot be read.
 pub fn edits(lab: &Lab, study: &str) -> Result<Vec<String>> {
-    let (lines, prefix) = (read(&lab.file(FILE))?, format!("{study} "));
+    let (lines, prefix) = (read(&lab.shared_file(FILE))?, format!("{study} "));
     let recorded: BTreeMap<&str, &str> =
         lines.lines().filter_map(|line| line.strip_prefix(&prefix)?.rsplit_once(' ')).collect();
     let mut hashes = of_page(lab, study)?;
-    for name in recorded.keys().filter(|name| lab.file(name).is_file()) {
-        hashes.push(((*name).to_owned(), hash(&read(&lab.file(name))?)));
+    let file = |name: &str| lab.page(study).with_file_name(name);
+    for name in recorded.keys().filter(|name| file(name).is_file()) {
+        hashes.push(((*name).to_owned(), hash(&read(&file(name))?)));
     }
     let edit = |name: &str, hash: &str| match recorded.get(name) {
         Some(recorded) => (*recorded != hash).then(|| format!("{name} differs from what was generated")),

@@ -1,10 +1,10 @@
 //! Parts of a study that search for limits, as `lightcone find` does.
 
-use super::{Files, Lab, markdown, serious};
+use super::{Files, Lab, markdown, options, serious};
 use anyhow::{Result, ensure};
 use serde::Deserialize;
+use sim_core::live::format::quoted;
 use sim_core::sweep::find::{self, Asked, CellAnswer, Extras, Note, Open, Progress, Question, figures, page};
-use sim_core::sweep::{RunOptions, network_models};
 use sim_core::{Changes, Model, Scenario};
 use sim_model::records::warnings::RunWarning;
 use sim_report::report::warnings::of_runs;
@@ -30,14 +30,25 @@ pub(super) struct Limits {
     /// The file for the figure of the limits.
     #[serde(default)]
     plot: Option<String>,
-    /// Gives the range of the first limit over the network models, as a sentence, instead of a table.
-    #[serde(default)]
-    network_models: bool,
 }
 
 impl Limits {
     fn is_chosen(&self, arm: &str) -> bool {
         self.only.as_ref().is_none_or(|only| only.iter().any(|name| name == arm))
+    }
+
+    /// It searches all arms, and not only the chosen ones.
+    pub fn command(&self) -> String {
+        format!(
+            "lightcone find {} {}{}{}{} --replications {} --precision '{} %' --no-gains",
+            quoted(&self.field),
+            self.scenario,
+            options("until", &self.until),
+            options("along", &self.along),
+            options("set", &self.set),
+            self.seeds,
+            self.precision_percent,
+        )
     }
 
     pub fn samples(&self, lab: &Lab, shorter: &[String]) -> Result<Vec<Model>> {
@@ -65,13 +76,6 @@ impl Limits {
         ensure!(question.arms.len() == wanted, "{} lacks one of the arms {:?}", self.scenario, self.only);
         let store = page::open(&lab.runs.join(&self.scenario))?;
         let answers = find::answer(&question, &store, lab.jobs, &Progress::default(), &|| 0.0)?;
-        if self.network_models {
-            let options = RunOptions::new(lab.jobs, &|| 0.0);
-            return Ok(network_models::sentence(
-                "the limit",
-                &network_models::of_limits(&question, &answers, &store, &options, &Progress::default())?[0],
-            ));
-        }
         files.extend(self.plot.iter().map(|file| (file.clone(), figures::figure(&question, &answers).svg)));
 
         let columns = question.along.last().map_or_else(

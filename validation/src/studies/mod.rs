@@ -1,4 +1,4 @@
-//! Generated studies. A page in `docs/studies` has hand-written text, and parts between markers that a [`Study`] writes:
+//! Generated studies. A page in `docs/studies` or `validation/report` has hand-written text, and parts between markers that a [`Study`] writes:
 //!
 //! ```text
 //! <!-- generated: NAME -->
@@ -12,7 +12,6 @@
 //! gives them. `docs/studies/hashes.txt` holds a hash of every part and figure, which reveals an edit without any run.
 
 mod arms;
-mod cases;
 mod episodes;
 mod frontier;
 mod gossipsub;
@@ -20,6 +19,7 @@ mod jobs;
 mod hashes;
 mod limits;
 mod pages;
+mod presets;
 pub mod quotes;
 mod sweeps;
 mod transport;
@@ -27,13 +27,23 @@ mod transport;
 pub use hashes::edits;
 
 use anyhow::{Context, Result, anyhow};
+use sim_core::live::format::quoted;
 use sim_core::{Model, Monitor, run_models};
 use sim_model::records::warnings::RunWarning;
 use sim_report::inference::{Interval, Intervals};
 use sim_report::metrics::REGISTRY;
 use std::fs;
 use std::num::NonZeroUsize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+
+/// The folders of the pages: the manual's, which also holds the files that all studies share, and that of the validation's report.
+const FOLDERS: [&str; 2] = ["docs/studies", "validation/report"];
+
+/// The page of a study, in the first folder that has it.
+fn page_of(root: &Path, study: &str) -> PathBuf {
+    let pages = FOLDERS.map(|folder| root.join(folder).join(format!("{study}.md")));
+    pages.iter().find(|page| page.is_file()).unwrap_or(&pages[0]).clone()
+}
 
 /// Where studies are run.
 pub struct Lab {
@@ -50,8 +60,13 @@ impl Lab {
         self.root.join(format!("scenarios/{name}.ron"))
     }
 
-    fn file(&self, name: &str) -> PathBuf {
-        self.root.join("docs/studies").join(name)
+    fn shared_file(&self, name: &str) -> PathBuf {
+        self.root.join(FOLDERS[0]).join(name)
+    }
+
+    /// The page of a study. Its figures lie beside it.
+    pub fn page(&self, study: &str) -> PathBuf {
+        page_of(&self.root, study)
     }
 }
 
@@ -76,6 +91,11 @@ pub trait Study {
 
     /// The markers that its page needs, as far as they are known before it is run.
     fn markers(&self) -> Vec<&str> {
+        Vec::new()
+    }
+
+    /// The commands of `lightcone` that make the runs of its parts, which its page has to give.
+    fn commands(&self) -> Vec<String> {
         Vec::new()
     }
 
@@ -109,7 +129,7 @@ pub fn all(lab: &Lab) -> Result<Vec<Box<dyn Study>>> {
 /// It could not be run, or its page lacks a marker.
 pub fn rewrite(study: &dyn Study, lab: &Lab) -> Result<()> {
     let name = study.name();
-    let path = lab.file(&format!("{name}.md"));
+    let path = lab.page(name);
     let read = || fs::read_to_string(&path).with_context(|| path.display().to_string());
     let lacks = |marker: &str| anyhow!("{name}.md has no generated part `{marker}`");
     for marker in study.markers().into_iter().chain(["provenance"]) {
@@ -133,7 +153,7 @@ pub fn rewrite(study: &dyn Study, lab: &Lab) -> Result<()> {
         repeated.map_or(Ok(()), |repeated| fs::write(&readme, repeated)).context("README.md")?;
     }
     for (file, contents) in &results.files {
-        fs::write(lab.file(file), contents).with_context(|| file.clone())?;
+        fs::write(path.with_file_name(file), contents).with_context(|| file.clone())?;
     }
     fs::write(&path, page).with_context(|| path.display().to_string())?;
     hashes::record(lab, name, &results.files)
@@ -144,7 +164,7 @@ pub fn rewrite(study: &dyn Study, lab: &Lab) -> Result<()> {
 /// # Errors
 /// The page cannot be read, or a run failed.
 pub fn is_current(study: &dyn Study, lab: &Lab) -> Result<bool> {
-    let path = lab.file(&format!("{}.md", study.name()));
+    let path = lab.page(study.name());
     let page = fs::read_to_string(&path).with_context(|| path.display().to_string())?;
     Ok(page.contains(&format!("`{}`", fingerprint(study, lab)?)))
 }
@@ -175,6 +195,11 @@ fn with_part(page: &str, marker: &str, text: &str) -> Option<String> {
     let (before, rest) = page.split_once(&start)?;
     let after = &rest[rest.find(END)?..];
     Some(format!("{before}{start}\n{}\n{after}", text.trim_end()))
+}
+
+/// An option of a command, once for each of its values.
+fn options(name: &str, values: &[String]) -> String {
+    values.iter().map(|value| format!(" --{name} {}", quoted(value))).collect()
 }
 
 /// A Markdown table.

@@ -1,9 +1,9 @@
 //! Studies that `docs/studies/studies.ron` describes: pages whose parts are tables of arms, limits and sweeps.
 
 use super::arms::Arms;
-use super::cases::Cases;
 use super::episodes::Episodes;
 use super::limits::Limits;
+use super::presets::Presets;
 use super::sweeps::Swept;
 use super::{Lab, Results, Study};
 use anyhow::{Context, Result};
@@ -26,21 +26,19 @@ pub(super) struct Page {
 enum Part {
     /// A table of a scenario's arms, with its bottleneck.
     Arms(Arms),
-    /// The first metric of a scenario's base under other assumptions.
-    Assumptions(Arms),
     /// A table of limits, as `lightcone find` gives them.
     Limits(Limits),
     /// A table of a sweep's points.
     Sweep(Swept),
-    /// A table of one metric under changes by row and by column.
-    Cases(Cases),
+    /// A table of one metric on several presets, by the value of one key.
+    Presets(Presets),
     /// A table of responses to past changes, compared with their measurements.
     Episodes(Episodes),
 }
 
 /// Reads the descriptions.
 pub(super) fn read(lab: &Lab) -> Result<Vec<Page>> {
-    let path = lab.file("studies.ron");
+    let path = lab.shared_file("studies.ron");
     let options = ron::Options::default()
         .with_default_extension(Extensions::IMPLICIT_SOME | Extensions::UNWRAP_VARIANT_NEWTYPES);
     let read = || anyhow::Ok(options.from_str(&fs::read_to_string(&path)?)?);
@@ -56,15 +54,25 @@ impl Study for Page {
         self.parts.iter().map(|(marker, _)| marker.as_str()).collect()
     }
 
+    fn commands(&self) -> Vec<String> {
+        let command = |(_, part): &(String, Part)| match part {
+            Part::Arms(part) => Some(part.command()),
+            Part::Limits(part) => Some(part.command()),
+            Part::Sweep(part) => Some(part.command()),
+            Part::Presets(part) => Some(part.command()),
+            Part::Episodes(_) => None,
+        };
+        self.parts.iter().filter_map(command).collect()
+    }
+
     fn samples(&self, lab: &Lab) -> Result<Vec<Model>> {
         let mut models = Vec::new();
         for (_, part) in &self.parts {
             models.extend(match part {
                 Part::Arms(part) => part.samples(lab, &self.sample)?,
-                Part::Assumptions(_) => Vec::new(),
                 Part::Limits(part) => part.samples(lab, &self.sample)?,
                 Part::Sweep(part) => part.samples(lab, &self.sample)?,
-                Part::Cases(part) => part.samples(lab, &self.sample)?,
+                Part::Presets(part) => part.samples(&self.sample)?,
                 Part::Episodes(part) => part.samples(lab, &self.sample)?,
             });
         }
@@ -78,10 +86,9 @@ impl Study for Page {
             let files = &mut results.files;
             let text = match part {
                 Part::Arms(part) => part.table(lab, files),
-                Part::Assumptions(part) => part.assumptions(lab),
                 Part::Limits(part) => part.table(lab, files),
                 Part::Sweep(part) => part.table(lab, files),
-                Part::Cases(part) => part.table(lab),
+                Part::Presets(part) => part.table(lab, files),
                 Part::Episodes(part) => part.table(lab),
             };
             results.parts.push((marker.clone(), text.with_context(|| format!("{}, {marker}", self.page))?));

@@ -6,7 +6,7 @@
 //! A page of the manual or the README quotes a value as `<!--=REFERENCE-->VALUE<!--/-->`. The head of a scenario has no room for such
 //! markers, so `docs/studies/answers.ron` holds its `Answer:` with `{REFERENCE}` in place of each value.
 
-use super::{END, START};
+use super::{END, FOLDERS, START, page_of};
 use anyhow::{Context, Result, bail, ensure};
 use sim_report::metrics;
 use std::collections::BTreeMap;
@@ -54,7 +54,7 @@ fn value(root: &Path, current_page: &str, reference: &str) -> Result<String> {
         _ => bail!("expected `PAGE/PART | ROW | COLUMN`"),
     };
     let (page, marker) = part.split_once('/').unwrap_or((current_page, part));
-    let text = read(&root.join(format!("docs/studies/{page}.md")))?;
+    let text = read(&page_of(root, page))?;
     let part = text.split_once(&format!("{START}{marker} -->")).and_then(|(_, rest)| rest.split(END).next());
     let lines: Vec<&str> = part.context("the page has no such part")?.lines().collect();
     let mut matching = Vec::new();
@@ -117,8 +117,10 @@ fn with_answer(root: &Path, answer: &str, text: &str) -> Result<String> {
 /// A reference names no cell or several, or a file cannot be read.
 pub fn outdated(root: &Path) -> Result<Vec<(PathBuf, String)>> {
     let mut pages = vec![root.join("README.md")];
-    for folder in ["docs", "docs/studies"] {
-        let entries = fs::read_dir(root.join(folder))?.map(|entry| Ok(entry?.path()));
+    for folder in
+        FOLDERS.into_iter().chain(["docs"]).map(|folder| root.join(folder)).filter(|folder| folder.is_dir())
+    {
+        let entries = fs::read_dir(folder)?.map(|entry| Ok(entry?.path()));
         pages.extend(entries.collect::<Result<Vec<_>>>()?);
     }
     pages.retain(|path| path.is_file() && path.extension().is_some_and(|ending| ending == "md"));

@@ -1,6 +1,6 @@
 //! Parts of a study that run a shipped sweep.
 
-use super::{Files, Lab, markdown, serious};
+use super::{Files, Lab, markdown, options, serious};
 use anyhow::{Context, Result, ensure};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -46,6 +46,17 @@ impl Swept {
     fn load(&self, lab: &Lab, more: &[String]) -> Result<Sweep> {
         let changes = SweepChanges { set: [&self.set, more].concat(), replications: Some(self.seeds) };
         Ok(Sweep::load(&lab.scenario(&format!("sweeps/{}", self.sweep)), &changes)?)
+    }
+
+    pub fn command(&self) -> String {
+        let points: Vec<String> = self.check.iter().map(ToString::to_string).collect();
+        let check = if points.is_empty() { String::new() } else { format!(" --check {}", points.join(",")) };
+        format!(
+            "lightcone sweep run {}{} --replications {}{check}",
+            self.sweep,
+            options("set", &self.set),
+            self.seeds
+        )
     }
 
     /// The first and the last point.

@@ -42,11 +42,26 @@ fn every_page_of_a_study_is_generated_and_its_scenarios_load() {
     for entry in fs::read_dir(lab.root.join("docs/studies")).unwrap() {
         let file = entry.unwrap().file_name().into_string().unwrap();
         let Some(name) = file.strip_suffix(".md") else { continue };
-        let study = studies.iter().find(|study| study.name() == name);
-        let study = study.unwrap_or_else(|| panic!("{file} is not in studies.ron"));
-        assert!(!study.samples(&lab).unwrap().is_empty(), "{file}");
-        let page = fs::read_to_string(lab.root.join("docs/studies").join(&file)).unwrap();
-        assert!(page.contains("Fingerprint of the digests"), "{file} was never generated");
+        assert!(studies.iter().any(|study| study.name() == name), "{file} is not in studies.ron");
+    }
+    for study in studies {
+        assert!(!study.samples(&lab).unwrap().is_empty(), "{}", study.name());
+        let page = fs::read_to_string(lab.page(study.name())).unwrap();
+        assert!(page.contains("Fingerprint of the digests"), "{} was never generated", study.name());
+    }
+}
+
+#[test]
+fn a_page_gives_the_command_of_each_of_its_parts() {
+    let lab = repository();
+    let joined = |text: &str| Vec::from_iter(text.split_whitespace()).join(" ");
+    for study in all(&lab).unwrap() {
+        let path = lab.page(study.name());
+        assert!(path.starts_with(lab.root.join("validation")) || !study.commands().is_empty());
+        let page = fs::read_to_string(path).unwrap().replace("\r\n", "\n").replace("\\\n", "");
+        for command in study.commands() {
+            assert!(page.lines().any(|line| joined(line) == command), "{} lacks\n{command}", study.name());
+        }
     }
 }
 

@@ -91,13 +91,20 @@ pub(super) fn finished<'w>(window: &'w mut Harness<'_, App>) -> &'w View {
 }
 
 #[test]
-fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_exported() {
-    let (mut window, folder) = start_page();
-    let question = "How many rollups does a demand of 10,000 tx/s";
+fn a_click_on_a_shipped_question_opens_its_form() {
+    let (mut window, _folder) = start_page();
+    let question = "What do swaps cost when liquidity is fragmented";
     window.get_by_label_contains(question).scroll_to_me();
     window.run_steps(10);
     window.get_by_label_contains(question).click();
     until_shown(&mut window, "Key settings");
+    assert!(text(&window).contains(r#"answer: "swap_cost_share""#));
+}
+
+#[test]
+fn a_scenario_is_changed_its_rollups_are_counted_and_the_figure_is_exported() {
+    let (mut window, folder) =
+        form_of(include_str!("../../../../sim-core/tests/scenarios/how-many-rollups.ron"));
     // Beyond nodes and speed, these only make the runs short.
     let shorter = [
         "rollups.0.demand.rate=10 tx/s",
@@ -132,8 +139,8 @@ fn a_shipped_question_is_changed_its_rollups_are_counted_and_the_figure_is_expor
         precision_ppm: 50_000,
         along: Vec::new(),
     };
-    let question = Question::read(Path::new("how-many-rollups"), &asked).expect("a sound question");
-    let store = page::open(&folder.path().join("results/find/how-many-rollups")).expect("its folder");
+    let question = Question::read(&folder.path().join("tiny.ron"), &asked).expect("a sound question");
+    let store = page::open(&folder.path().join("results/find/tiny")).expect("its folder");
     let progress = Progress::default();
     let options = RunOptions::new(NonZeroUsize::MIN, &|| 0.0);
     let answers = find::answer_with(&question, &store, &options, &progress).expect("it runs");
