@@ -32,7 +32,7 @@
 //! The worker simulates for a few milliseconds at a time, as far as the clock and the selected speed allow. At most 30 times per
 //! second it publishes a frame with a `Snapshot`, in which closed blocks are shared and open ones are recounted. The GUI draws the
 //! latest frame 60 times per second, and nothing while the picture stands still. It lags slightly in simulated time, so it knows
-//! which copies will arrive and can draw them in flight. `docs/large-runs.md` gives the cost of a frame.
+//! which copies will arrive and can draw them in flight. `CONTRIBUTING.md` gives the cost of a frame.
 //!
 //! Rewinding restores the nearest checkpoint and replays. When a replay reaches a time that was visited before, the digests are
 //! compared. Undo edits the list of interventions and replays from the first difference.

@@ -1,4 +1,4 @@
-"""Measures whole runs of `lightcone` and prints the ratios in docs/large-runs.md. Linux only.
+"""Measures whole runs of `lightcone` and prints the ratios in CONTRIBUTING.md. Linux only.
 
 The programs that are compared run in turn, and a ratio is the median over these rounds.
 """

@@ -1,7 +1,7 @@
 //! Consensus protocols, dissemination protocols and workloads of your own.
 //!
 //! Implement one of the three traits, register it in your `main`, and hand over to the command line (`headless::main`) or
-//! the GUI (`gui::main`). Scenarios then name it like a built-in choice. `docs/extensions.md` is the guide.
+//! the GUI (`gui::main`). Scenarios then name it like a built-in choice. `docs/extending.md` is the guide.
 //!
 //! | file in `sim-core` | job |
 //! |---|---|

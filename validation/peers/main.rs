@@ -1,4 +1,4 @@
-//! The same floods on Lightcone, SimGrid, `commonware-p2p` and the packet-level reference: the table of `docs/other-simulators.md`.
+//! The same floods on Lightcone, SimGrid, `commonware-p2p` and the packet-level reference: the table of `validation/report/other-simulators.md`.
 //! `.ci/peers` builds the programs and runs this one.
 //!
 //! Every run is a process of its own. The other simulators' programs read a file of integers:

@@ -16,7 +16,7 @@
 //! | `src/reference` | sends the same messages in Lightcone and, packet by packet, over a real QUIC stack |
 //! | `src/studies` | generates the studies in `docs/studies` and `report`, for the program `studies` |
 //! | `specification` | replays logs of the fork choice in Ethereum's executable specification |
-//! | `peers` | compares Lightcone with other simulators (`docs/other-simulators.md`); outside the default build |
+//! | `peers` | compares Lightcone with other simulators (`validation/report/other-simulators.md`); outside the default build |
 //! | `gossipsub` | runs the real `libp2p-gossipsub`; outside the default build |
 
 pub mod check;

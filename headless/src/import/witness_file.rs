@@ -1,4 +1,4 @@
-//! Files that hold an execution witness, usually with its block. `docs/importing.md` lists the forms.
+//! Files that hold an execution witness, usually with its block. `docs/extending.md` lists the forms.
 
 use super::client::MAX_ANSWER_BYTES;
 use super::secrets::Secrets;

@@ -1,6 +1,6 @@
 //! How far the model has missed real measurements, by kind of figure. It stands beside every answer.
 //!
-//! The program `validation` generates the numbers from the predictions in `docs/validation.md`.
+//! The program `validation` generates the numbers from the predictions in `validation/report/README.md`.
 
 use super::answer::facts::list;
 use super::metrics::{Kind, Metric, Quantity};

@@ -31,7 +31,7 @@ pub struct Spec {
     /// The network model: latency, bandwidth, topology and gossip.
     pub network: NetworkSpec,
     /// Pauses, CPU time for messages, and varying execution times, as in `(pause: "10 ms", per_mb: "5 ms", execution_p90: 1.3)`.
-    /// Default: none; machines are ideal.
+    /// `None` gives ideal machines. Default: the preset's.
     pub host: Option<HostSpec>,
     /// Timing and limits of the chain `main`.
     pub chain: ChainRulesSpec,

@@ -1,6 +1,6 @@
 //! The range of an answer over plausible network models, which differ in what measurements of mainnet do not settle.
 //!
-//! `docs/transport.md` gives the reason for each.
+//! `docs/network.md` gives the reason for each.
 
 use super::find::figures::{in_words, open_in_words};
 use super::find::{CellAnswer, FindError, Note, Progress, Question, answer_again};
@@ -46,7 +46,7 @@ pub const ASSUMPTIONS: [Assumption; 4] = [
     },
 ];
 
-/// The variants of the hosts. `docs/hosts.md` says what their values were fitted to.
+/// The variants of the hosts. The preset `ideal-ethereum` says what their values were fitted to.
 const OF_HOSTS: [Assumption; 5] = [
     Assumption {
         name: "validation of 100 ms per MB",

@@ -9,8 +9,8 @@ const INTRODUCTION: &str = "# Metrics
 
 A metric is one number of one run. Scenarios (`answer`), `find`, `sensitivity`, `compare` and sweeps take these names, and each
 arm in `summary.json` has them under `metrics`. `lightcone explain NAME` prints one entry. A metric without a value is
-[not applicable, censored or failed](measurement.md#missing-values). Shares are fractions between 0 and 1.
-An economy has [further ones](economy.md#results) for each venue and class, and a scenario can [define its own](user-metrics.md).
+[not applicable, censored or failed](results.md#missing-values). Shares are fractions between 0 and 1.
+An economy has [further ones](rollups.md#reading-an-economys-results) for each venue and class, and a scenario can [define its own](results.md#your-own-metrics).
 ";
 
 fn table(heading: &str, scope: MetricScope) -> String {

@@ -1,4 +1,4 @@
-//! The shipped questions about the path of a block, against the calculations of `docs/block-path.md`.
+//! The shipped questions about the path of a block, against calculations by hand.
 
 use crate::common::uniform::{measured, median_ms};
 use crate::fleet_support;

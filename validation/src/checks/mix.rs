@@ -25,7 +25,7 @@ pub const MAINNET: Check = Check {
     question: "Does the mainnet-like mix have the gas, sizes, execution time and parallelism of recorded blocks?",
     expected: "as in the recorded blocks since 2024, in totals over blocks of the same gas. In the order of their numbers, the mix was \
                fitted to every other block, beginning with the first; the rows compare it with the others",
-    source: "mainnet blocks of 2024 and 2026, see docs/test-data.md",
+    source: "mainnet blocks of 2024 and 2026, see CONTRIBUTING.md",
     tolerance: "25 % of the recorded blocks' value in every row",
     understood_miss: Some(
         "with access lists on 16 cores, a small block takes as long as its longest transaction, and the two halves of the recorded \

@@ -67,7 +67,7 @@
 //! 5. The block is final at a node that has votes for it from two thirds of the stake. When it is final everywhere, it is
 //!    closed: its measurements are archived and its other state is freed.
 //!
-//! Mainnet's mechanisms (`docs/mainnet.md`) change three steps. In step 2, the proposer may sign late, and a relay then publishes
+//! Mainnet's mechanisms (`docs/consensus.md`) change three steps. In step 2, the proposer may sign late, and a relay then publishes
 //! the block that a builder has sent it. In step 4, each validator attests once per epoch, in its committee's subnet. In step 5,
 //! Casper FFG finalises checkpoints, so a block is final after 64 to 95 slots.
 

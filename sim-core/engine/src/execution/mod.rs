@@ -25,7 +25,7 @@
 //! | `layers.rs` | the hash map in which states share their changes |
 //! | `forked.rs` | state forked from a real node |
 //!
-//! Some profiles derive their costs from the state trie (`docs/state.md`). For these, `keys.rs` counts a block's distinct keys,
+//! Some profiles derive their costs from the state trie (`docs/execution.md`). For these, `keys.rs` counts a block's distinct keys,
 //! `cache.rs` their cache misses and `trie_nodes.rs` their trie nodes. `block_time/trie.rs` turns the counts into the times of
 //! `sim-model`'s `execution/stages.rs`, and `backlog.rs` queues the writes.
 //!

@@ -30,7 +30,7 @@
 //!
 //! **Checked against.** Duplicates in `validation`: every copy is accounted for by the measured degree of the
 //! mesh ([`MeshRecord`]), D - 2 + 2/N where nothing is cancelled; measured duplicates (family `reality`); the real
-//! `libp2p-gossipsub` (`docs/studies/gossipsub.md`).
+//! `libp2p-gossipsub` (`validation/report/gossipsub.md`).
 
 mod clients;
 pub(super) mod mesh;

@@ -8,7 +8,7 @@
 //!
 //! **Parameters.** [`ConnectionsPlan`]. **Source.** RFC 8985 (tail loss probe after two round trips).
 //!
-//! **Checked against.** Probabilities in closed form (below); the effect of each on measured networks: `docs/validation.md`.
+//! **Checked against.** Probabilities in closed form (below); the effect of each on measured networks: `docs/trust.md`.
 
 use crate::kernel::prefetch::{PrefetchPass, prefetch, prefetch_all};
 use sim_model::kernel::math;

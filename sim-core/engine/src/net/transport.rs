@@ -14,7 +14,7 @@
 //! **Parameters.** [`TransportPlan`]. **Sources.** RFC 9002 (pacing), RFC 9438 (Cubic), RFC 5681 (slow start,
 //! restart), RFC 6928, Linux's `tcp_cwnd_restart`; the comment on [`Stack`] names those of the stacks.
 //!
-//! **Checked against.** Closed forms (`tests/it/net_transport.rs`), and quinn-proto on the same network (`docs/transport.md`).
+//! **Checked against.** Closed forms (`tests/it/net_transport.rs`), and quinn-proto on the same network (`docs/network.md`).
 
 use sim_model::kernel::math;
 use sim_model::net::connections::{PACKET, PACKET_BYTES, Stack};

@@ -8,7 +8,7 @@
 //! final there.
 //!
 //! **Leaves out.** The user's own link to the RPC node; replacement and cancellation; separate paths for the transactions of a
-//! gossiped bundle, which has the bytes that they would have one by one; private order flow.
+//! gossiped bundle, which has the bytes that they would have one by one.
 //!
 //! **Parameters.** [`UsersPlan`].
 //!

@@ -3,7 +3,7 @@
 //! **Captures** the difference between the states before and after a block, so what a block creates and clears again does not
 //! count. **Leaves out** deleted accounts, the fee recipient's account, and a client's overhead for trie nodes and history.
 //! **Source** the sizes of EIP-8037: 120 bytes per account, 64 per slot and 1 per byte of code. **Checked against** hand-counted
-//! blocks (`tests/it/generators.rs`), and the measured growth of mainnet (docs/contracts.md).
+//! blocks (`tests/it/generators.rs`), and the measured growth of mainnet (validation/report/README.md).
 
 use alloy_primitives::KECCAK256_EMPTY;
 use parallel_evm::{AccountChange, Address, BlockOutput, PreState};

@@ -1,5 +1,5 @@
 //! Computes a defined metric from the rows of its table: which rows count, what they see of their block and node, and
-//! whether their missing times are censored. `docs/user-metrics.md` states the rules.
+//! whether their missing times are censored. `docs/results.md` states the rules.
 
 use super::evaluation::ExpressionRow;
 use super::over_time::OverTime;

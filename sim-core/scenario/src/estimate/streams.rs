@@ -27,6 +27,8 @@ pub(super) fn events(model: &Model, chain: &ChainModel) -> f64 {
     };
     let block_bytes = contents::largest_block(model, chain).wire_bytes;
     let of_block = match model.network.gossip_of_contents(&chain.consensus) {
+        // The copies of a large block share one uplink, and each that ends makes the others faster.
+        GossipPlan::Direct if is_shared(model, block_bytes) => of_copy(block_bytes, others) + others / 2.0,
         GossipPlan::Direct => of_copy(block_bytes, others),
         GossipPlan::Flood => neighbours * of_copy(block_bytes, neighbours),
         _ => 0.0,
@@ -34,11 +36,14 @@ pub(super) fn events(model: &Model, chain: &ChainModel) -> f64 {
     let WorkloadPlan::Opaque(opaque) = &chain.workload else { return of_block };
     let (batches, transactions_each) = views::batches(model, chain);
     let bytes = transactions_each * opaque.size_bytes as f64;
-    let is_shared = chain.building.batches.is_none()
-        && model.network.links == LinkDiscipline::MaxMin
-        && bytes > Stack::Tcp.initial_bytes();
+    let is_shared = chain.building.batches.is_none() && is_shared(model, bytes);
     let shared = if is_shared { others * sharings(model, bytes, others) } else { 0.0 };
     of_block + others * batches * (of_copy(bytes, others) + shared)
+}
+
+/// Whether the copies of a message of this size compete for their sender's uplink over several round trips.
+fn is_shared(model: &Model, bytes: f64) -> bool {
+    model.network.links == LinkDiscipline::MaxMin && bytes > Stack::Tcp.initial_bytes()
 }
 
 /// How often one of the copies that a node sends to `peers` at once changes the rates of the others, mean over the nodes. It does

@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 const MAINNET: &str = include_str!("../../../data/mainnet/frontier.csv");
 /// The protocol of the preset `mainnet`, on which that study searches.
 const MAINNET_PROTOCOL: &str = "slots every 12 s / votes by 4 s / execution before voting / osaka";
-/// `docs/frontier.md` has its search.
+/// `docs/rollups.md` has its search.
 const GLAMSTERDAM: &str = include_str!("../../../data/mainnet/frontier-glamsterdam.csv");
 /// Every model holds the whole table.
 const ROWS_MAX: usize = 2_000;

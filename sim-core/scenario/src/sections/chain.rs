@@ -59,7 +59,7 @@ pub struct ChainRulesSpec {
     #[key(range = "0..=1 eth")]
     pub base_fee: Option<Price>,
     /// Blob parameters (EIP-4844): the name of a fork, such as a BPO fork (EIP-7892), or values given inline.
-    /// Default: "bpo2" where there are rollups, else none.
+    /// Default: "bpo2" in the preset `mainnet` and wherever there are rollups, else none.
     pub blobs: Option<BlobsSpec>,
     /// The fee market, which decides which transactions are included and what they pay. Default: Eip1559().
     pub fee_market: Option<FeeMarketSpec>,

@@ -23,7 +23,7 @@ pub struct HostSpec {
     #[key(flatten)]
     keys: HostKeys,
     /// Other values for some nodes, as in `[(of: Client("besu"), machine_p90: 3)]`. Entries apply in order, and override those of
-    /// the preset. `[]`, or another `machine_p90` for all nodes, removes the preset's. Default: none.
+    /// the preset. `[]`, or another `machine_p90` for all nodes, removes the preset's. Default: the preset's.
     pub classes: Option<Vec<HostClassSpec>>,
 }
 

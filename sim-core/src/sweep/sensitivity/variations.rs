@@ -79,7 +79,7 @@ pub const PAIRED: usize = 4;
 const PRICES: &str =
     "in two-fold cross-validation on recorded blocks, the cost models have a p90 error of 24 to 36 %";
 const LINES: &str = "EIP-7870 recommends an uplink of 15 or 25 Mbit/s, depending on the node's role";
-const STACKS: &str = "the share of Ethereum's connections that still use TCP is not known";
+const STACKS: &str = "about half of Ethereum's connections still use TCP";
 const SIZES: &str = "the real network may be larger or smaller than the simulated one";
 
 const HOSTS: &str = "hosts are fitted to Ethereum's nodes or assumed, and its clients' execution has a p90 of up to 2.7 times the median";

@@ -17,7 +17,7 @@ use std::sync::Arc;
 ///
 /// Short runs measure the network under a light load, and the machines at their capacity. This calibration serves all models that differ
 /// only in the size of their demand (unless it is below that load), the users' values, `substitution`, and the fees and delay of the default
-/// bridge. `docs/forecasts.md` has the limits.
+/// bridge. `docs/trust.md` has the limits.
 #[derive(Default)]
 pub struct Forecaster {
     resources: Resources,
