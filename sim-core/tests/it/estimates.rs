@@ -66,6 +66,20 @@ fn timeouts_that_the_network_cannot_meet_cost_a_message_between_all_pairs() {
 }
 
 #[test]
+fn large_blocks_that_are_sent_directly_cost_events_between_all_their_copies() {
+    let set = [
+        "run.blocks=2",
+        "run.warm_up=0",
+        "nodes.count=200",
+        "network.topology=FullMesh",
+        "network.gossip=Direct",
+        r#"consensus.payload="1 MB""#,
+    ];
+    let model = model_of("broadcast", &set);
+    assert_close(cost(&model).events, run(&model).0);
+}
+
+#[test]
 fn attestations_that_nodes_cannot_verify_are_not_forwarded() {
     let set = [
         "run.blocks=1",

@@ -76,7 +76,11 @@ pub fn work(
     details: bool,
     out: &mut dyn Write,
 ) -> std::io::Result<()> {
-    let events: u64 = records.iter().map(|r| r.events).sum();
+    // A forecast has no events.
+    let events = match records.iter().map(|r| r.events).sum::<u64>() {
+        0 => String::new(),
+        count => format!(", {count} events"),
+    };
     let further = match runs - records.len() {
         0 => String::new(),
         more => format!(", with {more} more for further seeds and probes"),
@@ -84,7 +88,7 @@ pub fn work(
     let cached =
         if found > 0 { format!("; {found} of all {runs} came from the cache") } else { String::new() };
     let noun = if records.len() == 1 { "run" } else { "runs" };
-    writeln!(out, "\n{} {noun}, {events} events, {seconds:.1} s{further}{cached}", records.len())?;
+    writeln!(out, "\n{} {noun}{events}, {seconds:.1} s{further}{cached}", records.len())?;
     if details && records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
         writeln!(out, "{}", recorded_line(&records[0]))?;
     }

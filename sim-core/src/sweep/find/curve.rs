@@ -256,3 +256,38 @@ impl<'a> MetricCurve<'a> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sweep::find::question::Asked;
+    use sim_report::metrics::Values;
+
+    /// Steps are 5 % apart, so two of them lie within 11 % and three do not.
+    #[test]
+    fn the_runs_that_judge_a_doubt_are_the_furthest_that_fail_within_two_steps_of_the_border() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let file = folder.path().join("chain.ron");
+        std::fs::write(&file, r#"(version: 2, base: "ideal-ethereum")"#).expect("written");
+        let asked = Asked {
+            field: "chain.gas_limit".to_owned(),
+            until: vec!["missed_votes <= 5 %".to_owned()],
+            precision_ppm: 50_000,
+            ..Asked::default()
+        };
+        let question = Question::read(&file, &asked).expect("a question");
+        let ground = Ground { from: 100_000_000, first: -20, last: 20, ends: None };
+        let metric = &question.until[0].metric;
+        let judged = |outwards: i32, missed_shares: [f64; 5]| {
+            let mut curve = MetricCurve::new(&question, &ground);
+            for (step, share) in (0..).zip(missed_shares) {
+                curve.steps.insert(outwards * step, vec![Values::default().with(metric, share.into())]);
+            }
+            curve.clearly_beyond(Border { holds: 0, fails: outwards })[0].number(metric)
+        };
+        for outwards in [1, -1] {
+            assert_eq!(judged(outwards, [0.01, 0.1, 0.2, 0.3, 0.4]), Some(0.3));
+            assert_eq!(judged(outwards, [0.01, 0.1, 0.02, 0.03, 0.4]), Some(0.1));
+        }
+    }
+}
