@@ -40,7 +40,7 @@ pub struct BlobPlan {
     /// How blobs propagate.
     pub sampling: Sampling,
     /// Blobs added to every block by parties that are not simulated, regardless of the fee; with `chain.blob_pool`, in place of its
-    /// distribution. Allowed: 0 to `max`.
+    /// distribution. Allowed: 0 to `max`. Default: 0; that distribution with `chain.blob_pool`, as in the preset `mainnet`.
     #[key(default = 0)]
     #[serde(default, skip_serializing_if = "is_zero")]
     pub others: u32,

@@ -22,11 +22,12 @@ pub struct ConnectionsPlan {
     #[key(loss: Real, or_zero, range = "0..=0.2")]
     #[cost(Loss)]
     pub loss_ppm: u64,
-    /// Header overhead, as a share of message bytes.
+    /// Header overhead, as a share of message bytes. Default: 0; 0.04 in the Ethereum presets, and 0.21 in `monad`.
     #[key(headers: Real, default = 0, omit_default, range = "0..=1")]
     pub headers_ppm: u64,
     /// Background traffic on every link, in both directions, that is not simulated as messages, such as "1.4 Mbit/s".
-    /// It takes at most half of a link's bandwidth. Allowed: less than the bandwidth of the slowest link. Default: none.
+    /// It takes at most half of a link's bandwidth. Allowed: less than the bandwidth of the slowest link.
+    /// Default: the preset's, or else none.
     #[key(background: BitRate, or_zero)]
     #[cost(Bandwidth, Indirect)]
     pub background_bps: u64,

@@ -115,7 +115,7 @@ pub struct TransportPlan {
     #[cost(None)]
     pub buffer_ns: u64,
     /// Connections start as if they had carried messages of this size before, which has opened their windows. It needs
-    /// `transport`. Default: the size of their first large message.
+    /// `transport`. Default: the preset's, or else the size of their first large message.
     #[key(warm: Size, or_zero, range = "0 B..=1 GB")]
     #[serde(default)]
     #[cost(None)]

@@ -220,6 +220,7 @@ impl FillPlan {
 #[settings(UsersKeys)]
 pub struct UsersPlan {
     /// Transactions sent per second, summed over all regions (Poisson arrivals). On `mainnet`, `chain.demand` varies them around this mean.
+    /// Default: "20 tx/s". Most presets have their own, such as "24 tx/s" in `mainnet`.
     #[key(rate: TxRate, default = "20 tx/s", range = "0.001 tx/s..=10_000_000 tx/s")]
     #[cost(None)]
     pub rate_milli_tps: u64,
@@ -234,7 +235,7 @@ pub struct UsersPlan {
     pub instances: u32,
     /// Relative weights of the kinds.
     pub mix: Vec<(TxKind, u64)>,
-    /// Loop iterations of one `compute` call.
+    /// Loop iterations of one `compute` call. Default: 1000. The preset `mainnet` sets 12,000.
     // The maximum takes more gas than any block has.
     #[key(default = 1000, range = "1..=1_000_000")]
     pub compute_iterations: u64,

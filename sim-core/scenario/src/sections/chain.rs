@@ -44,7 +44,7 @@ pub struct ChainRulesSpec {
     #[cost(None)]
     pub attest_by: Option<Duration>,
     /// How long before their slot proposers begin to build, if they have executed the parent by then. `Slots` only.
-    /// Default: 0; 4 s in the preset `ideal-ethereum`.
+    /// Default: 0; 4 s in the presets `mainnet` and `ideal-ethereum`.
     #[key(range = "0..=24 h")]
     #[cost(None)]
     pub build_ahead: Option<Duration>,

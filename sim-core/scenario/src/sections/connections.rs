@@ -24,11 +24,11 @@ pub struct ConnectionsSpec {
     #[key(flatten)]
     congestion: TransportKeys,
     /// Packet loss on the access links of up to 8 hardware classes, as in `{ "home-staker": 0.001 }`. A connection has the sum of
-    /// `loss` and the rates at its two ends. It needs `transport`. Allowed: 0 to 0.2 each. Default: none.
+    /// `loss` and the rates at its two ends. It needs `transport`. Allowed: 0 to 0.2 each. Default: the preset's, or else none.
     pub class_loss: Option<BTreeMap<String, Real>>,
     /// Shares of the gossipsub implementations, as in `{ "go-libp2p": 47, "lighthouse": 53 }`. `go-libp2p` and `rust-libp2p` follow
     /// their libraries' rules for requests and send queues. `lighthouse` is `rust-libp2p` with five eighths of
-    /// `network.gossip.mesh`. It needs `transport`. Default: the specification, with unbounded queues.
+    /// `network.gossip.mesh`. It needs `transport`. Default: the preset's, or else the specification, with unbounded queues.
     pub clients: Option<BTreeMap<String, u64>>,
 }
 

@@ -48,8 +48,8 @@ pub struct NodesSpec {
     /// The stake distribution. Nodes propose in proportion to their stake.
     pub stake: Option<StakeSpec>,
     /// Execution clients and their shares, as in `{ "geth": 50, "nethermind": 25, "reth": 25 }`. Each runs its cost
-    /// profile, such as "geth-trie-2026". A profile's whole name (see `list`) or its file is a client too. Default: all nodes use
-    /// `execution.profile`.
+    /// profile, such as "geth-trie-2026". A profile's whole name (see `list`) or its file is a client too. Default: the
+    /// preset's, unless the scenario sets `execution.profile`. Without clients, all nodes use that profile.
     pub clients: Option<BTreeMap<String, u64>>,
 }
 

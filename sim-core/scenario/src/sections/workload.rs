@@ -64,8 +64,8 @@ pub struct UsersSpec {
     /// The popularity distribution of contracts, counterparties and pools. Default: Zipf(0.8).
     pub hot_spot: Option<HotSpotSpec>,
     /// Relative shares of the kinds of transaction: transfer, erc20, swap, mint, compute; mainnet and rollup,
-    /// which are mixes like those of mainnet and of the large rollups; and application. Default: { "transfer": 40, "erc20": 40, "swap": 18, "mint": 2 }, or only application
-    /// if `application` is set.
+    /// which are mixes like those of mainnet and of the large rollups; and application. Default: only application if
+    /// `application` is set; otherwise the preset's, or else { "transfer": 40, "erc20": 40, "swap": 18, "mint": 2 }.
     pub mix: Option<BTreeMap<String, u64>>,
     /// A temporary demand spike for one application. For a chain's workload, `summary.json` and the report show its effect on other users.
     /// Default: none.
