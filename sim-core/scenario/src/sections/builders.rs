@@ -17,7 +17,7 @@ use sim_model::net::params::MachinesPlan;
 use sim_model::workload::params::WorkloadPlan;
 
 const KEY: &str = "chain.builders";
-/// Builders and relays that publish take over nodes with at least this uplink, or else get machines of their own, bit/s.
+/// Builders and relays that publish need a node with at least this uplink, or else get the hardware of a data centre, bit/s.
 const SERVICE_BPS_MIN: u64 = 500_000_000;
 
 /// Builders that build blocks for proposers, and relays that publish them (MEV-Boost). Both take over nodes. If no node has an
