@@ -1,4 +1,4 @@
-//! The pages of the manual that are generated from the program, and the tutorial's commands.
+//! The pages of the manual that are generated from the program, and the tutorials' commands.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -42,10 +42,10 @@ fn the_command_reference_is_what_help_prints() {
     assert_current("commands.md", &format!("{introduction}{}", help(&[])));
 }
 
-#[test]
+/// Runs the commands of a page in an empty folder, and gives that folder and their output. None may warn.
 #[cfg(unix)]
-fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
-    let tutorial = fs::read_to_string(page("tutorial.md")).expect("the page");
+fn followed(name: &str) -> (tempfile::TempDir, String) {
+    let tutorial = fs::read_to_string(page(name)).expect("the page");
     let blocks = tutorial.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
     let (script, home) = (blocks.collect::<String>(), tempfile::tempdir().expect("a folder"));
     let programs = Path::new(PROGRAM).parent().expect("a folder").display();
@@ -56,8 +56,35 @@ fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
         .current_dir(&home)
         .output()
         .expect("a shell");
-    let printed = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success(), "{printed}{}", String::from_utf8_lossy(&output.stderr));
+    let [printed, errors] = [output.stdout, output.stderr].map(String::from_utf8_lossy_owned);
+    assert!(output.status.success(), "{printed}{errors}");
+    assert!(!printed.contains("warning") && !errors.contains("warning"), "{printed}{errors}");
+    (home, printed)
+}
+
+#[test]
+#[cfg(unix)]
+#[ignore = "takes over a minute; run by .ci/full"]
+fn the_tutorial_on_rollups_gives_the_numbers_of_its_text() {
+    let (home, _) = followed("tutorial-rollups.md");
+    let assert_column = |file: &str, column: usize, expected: &[f64], rounding: f64| {
+        let table = fs::read_to_string(home.path().join("results").join(file)).expect("a table");
+        let number = |row: &str| row.split(',').nth(column).expect("a cell").parse().expect("a number");
+        let values: Vec<f64> = table.lines().skip(1).map(number).collect();
+        let agree = values.iter().zip(expected).all(|(value, expected)| (value - expected).abs() <= rounding);
+        assert!(agree && values.len() == expected.len(), "{file}: {values:?}");
+    };
+    // From 1 / (0.8² + 0.2²) = 1.47 to equal shares is 36 %. One seed moves these shares by a few points.
+    assert_column("two/plots/changes.csv", 1, &[36.0, 0.0], 10.0);
+    assert_column("machines/plots/metric-by-arm.csv", 1, &[1.47, 2.0, 1.47], 0.05);
+    let map = [2.0, 2.0, 2.0, 2.0, 2.0, 2.0, 1.5, 1.5];
+    assert_column("sweeps/map/plots/lines-effective_venues.csv", 2, &map, 0.05);
+}
+
+#[test]
+#[cfg(unix)]
+fn the_tutorial_runs_and_ends_with_a_figure_that_has_intervals() {
+    let (home, printed) = followed("tutorial.md");
     // What the tutorial says that the reader will see.
     for expected in [
         " seeds, with 95 % confidence intervals",

@@ -17,6 +17,16 @@ fn plan_tells_points_and_cost_and_writes_nothing() {
     assert!(!bench.path("out").exists());
 }
 
+#[test]
+fn a_sweep_of_a_broadcast_is_about_arrivals() {
+    let bench = Bench::new(SWEEP);
+    bench.fine("run", "out", &[]);
+    let summary: serde_json::Value =
+        serde_json::from_slice(&fs::read(bench.path("out/summary.json")).unwrap()).unwrap();
+    let first = summary["shown"]["figures"][0].as_str().unwrap();
+    assert!(first.ends_with("-arrived_p95_ms"), "{first}");
+}
+
 /// The estimated time of one sweep, s.
 fn estimated_s(text: &str) -> f64 {
     let line = text.lines().find(|l| l.trim_start().starts_with("time")).unwrap_or_else(|| panic!("{text}"));

@@ -16,9 +16,6 @@ const DOUBLING_EVENTS: f64 = 1.4;
 
 /// The events of the streams of a block and of the batches in its time, per node.
 pub(super) fn events(model: &Model, chain: &ChainModel) -> f64 {
-    if !chain.consensus.executes() {
-        return 0.0;
-    }
     let (others, neighbours) = (f64::from(model.nodes.count) - 1.0, degree(model) - 1.0);
     let ahead_bytes = ahead_bytes(model);
     let of_copy = |bytes, peers| {
@@ -28,12 +25,15 @@ pub(super) fn events(model: &Model, chain: &ChainModel) -> f64 {
     let block_bytes = contents::largest_block(model, chain).wire_bytes;
     let of_block = match model.network.gossip_of_contents(&chain.consensus) {
         // The copies of a large block share one uplink, and each that ends makes the others faster.
-        GossipPlan::Direct if is_shared(model, block_bytes) => of_copy(block_bytes, others) + others / 2.0,
+        GossipPlan::Direct if is_shared(model, block_bytes) => of_copy(block_bytes, others) + others,
+        _ if !chain.consensus.executes() => 0.0,
         GossipPlan::Direct => of_copy(block_bytes, others),
         GossipPlan::Flood => neighbours * of_copy(block_bytes, neighbours),
         _ => 0.0,
     };
-    let WorkloadPlan::Opaque(opaque) = &chain.workload else { return of_block };
+    let (WorkloadPlan::Opaque(opaque), true) = (&chain.workload, chain.consensus.executes()) else {
+        return of_block;
+    };
     let (batches, transactions_each) = views::batches(model, chain);
     let bytes = transactions_each * opaque.size_bytes as f64;
     let is_shared = chain.building.batches.is_none() && is_shared(model, bytes);

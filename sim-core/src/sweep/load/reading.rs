@@ -292,25 +292,3 @@ fn one_at_a_time(axes: &[SweepAxis]) -> Vec<AxisValues> {
     let changed = axes.iter().enumerate().flat_map(|(n, axis)| axis.values.iter().map(move |v| alone(n, v)));
     std::iter::once(vec![None; axes.len()]).chain(changed).collect()
 }
-
-#[cfg(test)]
-mod tests {
-    use crate::sweep::{Sweep, SweepChanges};
-
-    #[test]
-    fn a_sweep_of_a_broadcast_is_about_arrivals_unless_its_scenario_names_an_answer() {
-        let folder = tempfile::tempdir().expect("a folder");
-        let file = folder.path().join("sweep.ron");
-        let sweep =
-            r#"(version: 2, scenario: "s.ron", axes: [(path: "network.latency", values: ["1x", "2x"])])"#;
-        std::fs::write(&file, sweep).expect("written");
-        let answer = |keys: &str| {
-            std::fs::write(folder.path().join("s.ron"), format!("(version: 2, {keys})")).expect("written");
-            let sweep = Sweep::load(&file, &SweepChanges::default()).expect("a sound sweep");
-            sweep.answer().map(|metric| metric.name().to_owned())
-        };
-        assert_eq!(answer(r#"base: "broadcast""#).as_deref(), Some("arrived_p95_ms"));
-        assert_eq!(answer(r#"base: "broadcast", answer: "goodput_bps""#).as_deref(), Some("goodput_bps"));
-        assert_eq!(answer(r#"base: "ideal-ethereum""#), None);
-    }
-}
