@@ -188,6 +188,8 @@ pub struct Sweep {
     metrics: Vec<Metric>,
     /// The scenario's `answer`, unless the file names its metrics.
     answer: Option<Metric>,
+    /// As in a single run, a broadcast is about the arrival of its blocks, since nobody verifies them.
+    is_about_arrivals: bool,
     scenario_text: String,
     template: Template,
     stored_changes: StoredChanges,
@@ -414,7 +416,13 @@ impl Sweep {
             (false, true) => DRAWN_OF_ROLLUPS,
             (false, false) => DRAWN,
         };
-        let (drawn, answer) = reading.drawn(usual)?;
+        let consensus = template.value("consensus", &[])?;
+        let is_about_arrivals = spec.metrics.is_none()
+            && consensus.is_some_and(
+                |node| matches!(&node.value, TreeValue::Variant(name, _) if name == "Broadcast"),
+            );
+        let arrival = is_about_arrivals.then_some(metrics::ARRIVED_P95_MS);
+        let (drawn, answer) = reading.drawn(usual.into_iter().chain(arrival).collect())?;
         let named = spec
             .metrics
             .iter()
@@ -452,6 +460,7 @@ impl Sweep {
             forecasts: Vec::new(),
             metrics,
             answer,
+            is_about_arrivals,
             scenario_text,
             template,
             stored_changes,
@@ -558,8 +567,10 @@ impl Sweep {
 
     /// The plotted metrics, the most important first.  `drawn` has the order of the columns.
     pub(super) fn ranked(&self) -> impl Iterator<Item = &Metric> {
-        let answer = self.answer().filter(|metric| self.drawn.contains(metric));
-        answer.into_iter().chain(self.drawn.iter().filter(move |metric| Some(*metric) != answer))
+        let mut ranked: Vec<&Metric> = self.drawn.iter().collect();
+        let is_arrival = |metric: &Metric| self.is_about_arrivals && metric == metrics::ARRIVED_P95_MS;
+        ranked.sort_by_key(|metric| (self.answer() != Some(*metric), !is_arrival(metric)));
+        ranked.into_iter()
     }
 
     /// The metric that its scenario asks for, unless the file names its own.

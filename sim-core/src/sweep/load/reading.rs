@@ -99,7 +99,7 @@ impl SweepReader<'_> {
 
     /// The metrics that the file names. Without any, those that the scenario defines, the usual ones and its `answer`, which is
     /// also returned by itself.
-    pub(super) fn drawn(&self, usual: [&Metric; 3]) -> Result<(Vec<Metric>, Option<Metric>), ScenarioError> {
+    pub(super) fn drawn(&self, usual: Vec<&Metric>) -> Result<(Vec<Metric>, Option<Metric>), ScenarioError> {
         if let Some(names) = &self.spec.metrics {
             return Ok((
                 names.iter().map(|name| self.metric("metrics", name)).collect::<Result<_, _>>()?,
@@ -114,11 +114,6 @@ impl SweepReader<'_> {
             .chain(usual.into_iter().cloned())
             .collect();
         let answer = self.template.answer()?.map(|name| self.metric("answer", &name)).transpose()?;
-        let consensus = self.template.value("consensus", &[])?;
-        let is_broadcast = consensus
-            .is_some_and(|node| matches!(&node.value, TreeValue::Variant(name, _) if name == "Broadcast"));
-        // As in a single run, a broadcast is about the arrival of its blocks, since nobody verifies them.
-        let answer = answer.or_else(|| is_broadcast.then(|| metrics::ARRIVED_P95_MS.clone()));
         drawn.extend(answer.clone().filter(|metric| !drawn.contains(metric)));
         Ok((drawn, answer))
     }
