@@ -24,8 +24,12 @@ pub(super) fn events(model: &Model, chain: &ChainModel) -> f64 {
     };
     let block_bytes = contents::largest_block(model, chain).wire_bytes;
     let of_block = match model.network.gossip_of_contents(&chain.consensus) {
-        // The copies of a large block share one uplink, and each that ends makes the others faster.
-        GossipPlan::Direct if is_shared(model, block_bytes) => of_copy(block_bytes, others) + others,
+        // The copies of a large block share one uplink, and each that ends makes the others faster. Fitted to `builder-blocks`
+        // for TCP, and to a broadcast of 1 MB otherwise.
+        GossipPlan::Direct if is_shared(model, block_bytes) => {
+            let is_tcp = model.network.transport.is_some_and(|transport| transport.stack.is_tcp());
+            of_copy(block_bytes, others) + if is_tcp { others / 2.0 } else { others }
+        }
         _ if !chain.consensus.executes() => 0.0,
         GossipPlan::Direct => of_copy(block_bytes, others),
         GossipPlan::Flood => neighbours * of_copy(block_bytes, neighbours),
