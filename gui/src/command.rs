@@ -114,7 +114,7 @@ pub enum Command {
     Compare,
     /// Back to one run.
     EndComparison,
-    /// Find where an arm diverges from the base.
+    /// Find where an arm diverges from the baseline.
     FirstDifference,
     /// Undo the last intervention.
     Undo,

@@ -70,10 +70,10 @@ pub struct Explorer {
     /// The scenario without the values of the inputs, and the path that it is read as.
     base: String,
     reference: PathBuf,
-    /// The document's number and its last known text, and the changes to the base that are written into that.
+    /// The document's number and its last known text, and the changes to the baseline that are written into that.
     document: (u64, String),
     written: Vec<plan::Change>,
-    /// Names the first run of the base, to notice a change in the files that it reads.
+    /// Names the first run of the baseline, to notice a change in the files that it reads.
     base_key: Option<String>,
     /// The runs and calibrations of this base.
     runs: Option<Arc<Runs>>,

@@ -81,7 +81,7 @@ pub struct Interim {
     pub seeds: [usize; 2],
 }
 
-/// The models of a folder, the base first, each with the digest that it is expected to give.
+/// The models of a folder, the baseline first, each with the digest that it is expected to give.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Reproducing {
     #[serde(with = "sim_core::live::as_json")]

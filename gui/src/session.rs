@@ -87,7 +87,7 @@ impl Session {
         }
     }
 
-    /// Runs the base of a scenario from its start, and returns the number of that run.
+    /// Runs the baseline of a scenario from its start, and returns the number of that run.
     pub fn start(&mut self, scenario: Scenario, play: bool) -> u64 {
         self.end_hurry();
         let mut model = scenario.base.clone();
@@ -125,7 +125,7 @@ impl Session {
         self.generations
     }
 
-    /// Runs the scenario's base and `arms` side by side, up to the present; the current run is suspended.
+    /// Runs the scenario's baseline and `arms` side by side, up to the present; the current run is suspended.
     pub fn compare(&mut self, arms: Vec<Model>) {
         let Some(base) = self.models().into_iter().next() else { return };
         let models: Vec<Model> = std::iter::once(base).chain(arms).collect();
@@ -154,7 +154,7 @@ impl Session {
         self.look_at(0);
     }
 
-    /// Goes to the first moment at which an arm diverges from the base.
+    /// Goes to the first moment at which an arm diverges from the baseline.
     pub fn find_divergence(&mut self, arm: usize) {
         if let Some(comparison) = &mut self.scene.comparison {
             comparison.searching = true;
@@ -335,7 +335,7 @@ impl Session {
                 let Scene { comparison: Some(comparison), selection, .. } = &mut self.scene else { return };
                 let Some(diverged) = found else {
                     let name = &comparison.lanes[arm].name;
-                    notices.info(format!("{name} does not diverge from the base"));
+                    notices.info(format!("{name} does not diverge from the baseline"));
                     return;
                 };
                 (selection.node, selection.block) = (diverged.nodes.first().copied(), diverged.block);

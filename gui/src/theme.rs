@@ -188,7 +188,7 @@ impl Tokens {
         rgb(if self.dark { dark } else { light })
     }
 
-    /// Colour of one of several runs: Okabe and Ito's, the first (the base) that of text.
+    /// Colour of one of several runs: Okabe and Ito's, the first (the baseline) that of text.
     pub fn lane(&self, lane: usize) -> Color32 {
         const DARK: [u32; 6] = [0xe69f00, 0x56b4e9, 0x00b386, 0xcc79a7, 0xf0e442, 0xe8703a];
         const LIGHT: [u32; 6] = [0xa85500, 0x0072b2, 0x007353, 0xa8487f, 0x6b5900, 0x8a2be2];

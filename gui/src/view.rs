@@ -55,7 +55,7 @@ pub enum Action {
     Select(Pick),
     /// Show this one of the compared runs in the other panels.
     LookAt(usize),
-    /// Run these beside the base.
+    /// Run these beside the baseline.
     Compare(Vec<Model>),
     /// An intervention, now or at an earlier time, ns.
     Apply(Change, Option<u64>),

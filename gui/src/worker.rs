@@ -43,11 +43,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub enum Order {
     /// Restart with this model; `generation` marks all frames and reports that belong to it.
     Open { plan: Box<Model>, metric: String, generation: u64, play: bool, first_ns: Option<u64> },
-    /// Suspend the current simulation and run these side by side, the base first, up to a time, ns.
+    /// Suspend the current simulation and run these side by side, the baseline first, up to a time, ns.
     Compare { plans: Vec<Model>, generation: u64, until_ns: u64 },
     /// Resume the suspended simulation.
     EndComparison { generation: u64 },
-    /// Go to the first moment at which an arm (1 is the first) diverges from the base.
+    /// Go to the first moment at which an arm (1 is the first) diverges from the baseline.
     FindDivergence(usize),
     /// Play or pause.
     Play(bool),
@@ -77,7 +77,7 @@ pub enum Order {
 /// The worker's messages other than frames, in order.
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Report {
-    /// Simulations are set up: where their nodes are, and which repeat the base's blocks.
+    /// Simulations are set up: where their nodes are, and which repeat the baseline's blocks.
     Opened { generation: u64, placements: Vec<Arc<Placement>>, paired: Vec<bool> },
     /// It cannot be set up.
     Refused { generation: u64, reason: String },
@@ -100,7 +100,7 @@ pub enum Report {
     NotAddedUp { reason: String },
     /// The search for a difference is over, whether it found one, was stopped or failed.
     SearchOver,
-    /// Where an arm diverges from the base; `None` if it never does.
+    /// Where an arm diverges from the baseline; `None` if it never does.
     Diverged { arm: usize, found: Option<Diverged> },
 }
 

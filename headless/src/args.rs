@@ -70,7 +70,7 @@ enum Command {
     /// Describe a scenario key (its format, default, range and source) or a metric, or search their descriptions
     Explain {
         /// A key such as `network.gossip` or `attest_by`, a metric, or a term such as `FOCIL` or `EIP-7732`; `metrics` lists all
-        /// metrics and `keys` lists all keys [default: an overview of the sections]
+        /// metrics, `keys` lists all keys, and `preset NAME` prints a preset's file [default: an overview of the sections]
         key: Vec<String>,
     },
     /// Print the JSON Schema of scenario files, for editors
@@ -160,7 +160,7 @@ enum Command {
     ImportBlock(ImportArgs),
     /// Fork a node's state: run a scenario on it and store what it reads, so that the scenario runs offline
     ImportState(ImportStateArgs),
-    /// Run a scenario's base and print its transactions as JSON, with their status, gas and initial state, for a replay on a node
+    /// Run a scenario's baseline and print its transactions as JSON, with their status, gas and initial state, for a replay on a node
     Export(ScenarioArgs),
     /// Print completions for a shell
     Completions {
@@ -174,7 +174,7 @@ enum Command {
 pub struct ScenarioArgs {
     /// Scenario: a file (RON or JSON), or the name of a built-in scenario such as quickstart
     pub scenario: PathBuf,
-    /// Override a value in the base scenario, such as network.gossip=Flood (may be repeated); compare=[] removes the arms
+    /// Override a value in the baseline scenario, such as network.gossip=Flood (may be repeated); compare=[] removes the arms
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<String>,
     /// Add a comparison arm that changes one value (may be repeated)

@@ -1,4 +1,4 @@
-//! Counts the events of a scenario's base by kind, per node and slot.
+//! Counts the events of a scenario's baseline by kind, per node and slot.
 //!
 //! ```text
 //! cargo run --release -p sim-core --example events headless/benches/large.ron

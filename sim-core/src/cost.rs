@@ -1,6 +1,6 @@
 //! What an experiment will cost, known before it is run: events, memory, time.
 //!
-//! **Captures** what [`run_models`](sim_engine::simulation::experiment::run_models) does: the base on all threads, then the arms side by
+//! **Captures** what [`run_models`](sim_engine::simulation::experiment::run_models) does: the baseline on all threads, then the arms side by
 //! side, with all records kept until the report is written. Each run is estimated by the cost model of
 //! [`scenario::estimate`](sim_scenario::estimate). What that model only guesses is measured here in short trials with at most a hundred
 //! nodes, so that it follows the protocols as they change.
@@ -26,7 +26,7 @@ use sim_scenario::estimate::{memory, people, round, run, size};
 use std::fmt;
 use std::num::NonZeroUsize;
 
-/// Experiments have up to 256 arms: this many get trials of their own, and the others are scaled from the base.
+/// Experiments have up to 256 arms: this many get trials of their own, and the others are scaled from the baseline.
 const TRIED_ARMS_MAX: usize = 24;
 
 /// What one run costs.
@@ -49,7 +49,7 @@ pub struct RunCost {
 /// What an experiment costs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExperimentCost {
-    /// The base, then the arms.
+    /// The baseline, then the arms.
     pub runs: Vec<RunCost>,
     /// Events of all runs.
     pub events: u64,
@@ -120,7 +120,7 @@ fn time(ns: u64) -> String {
     }
 }
 
-/// Estimates what the base and its arms cost when they are run on `threads` threads. `clock` returns the time in
+/// Estimates what the baseline and its arms cost when they are run on `threads` threads. `clock` returns the time in
 /// nanoseconds from any start, and is used to measure the speed of this machine.
 ///
 /// # Errors
@@ -172,7 +172,7 @@ fn same_full_blocks(a: &Model, b: &Model) -> bool {
         && x.building.build_time_ns.or(y.building.build_time_ns).is_none()
 }
 
-/// The order of runs: the base alone, then the arms in their order, each on whichever thread is free.
+/// The order of runs: the baseline alone, then the arms in their order, each on whichever thread is free.
 struct Schedule {
     end_ns: u64,
     /// Peak memory of the active runs and of the records of earlier ones, bytes.

@@ -40,9 +40,9 @@ const HOOKS: Hooks = Hooks {
     most_gas,
 };
 
-/// A resolved scenario: the base run and the arms it is compared with.
+/// A resolved scenario: the baseline run and the arms it is compared with.
 ///
-/// Each arm differs from the base only by its overrides and has the same seed. Arms are therefore paired: they draw the same
+/// Each arm differs from the baseline only by its overrides and has the same seed. Arms are therefore paired: they draw the same
 /// random numbers and, unless the overrides change the workload, the same transactions.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scenario {
@@ -52,7 +52,7 @@ pub struct Scenario {
     pub comment: Vec<String>,
     /// Name of the preset it starts from.
     pub preset: String,
-    /// The base run, named `base`.
+    /// The baseline run, named `base`.
     pub base: Model,
     /// The other arms, in the order of `compare`, then of `--vs`.
     pub arms: Vec<Model>,
@@ -93,7 +93,7 @@ impl Scenario {
         library: &Library,
         changes: &Changes,
     ) -> Result<Self, ScenarioError> {
-        // The arms share the tables of the base.
+        // The arms share the tables of the baseline.
         let library = Library { inputs: Some(library.input_files()), ..library.clone() };
         Self::of_template(parse_template(text, path, &library, Sources::default())?, path, changes)
     }
@@ -108,7 +108,7 @@ impl Scenario {
         })
     }
 
-    /// Resolves the base and the arms. `check_answer` refuses a main metric that none of their models can give.
+    /// Resolves the baseline and the arms. `check_answer` refuses a main metric that none of their models can give.
     pub(crate) fn resolve(
         mut template: Template,
         path: &Path,
@@ -142,7 +142,7 @@ impl Scenario {
         if let Some(Err(problem)) = answer.as_ref().map(|name| check_answer(name, &all)) {
             return Err(ScenarioError::at(&sources, tree.nearest("answer").span, "answer", problem));
         }
-        // Resolving the base has checked its range.
+        // Resolving the baseline has checked its range.
         let replications = sim_scenario::extensions::spec::<Spec>(&tree, &sources, "")?
             .run
             .replications
@@ -159,12 +159,12 @@ impl Scenario {
         })
     }
 
-    /// The model of the base run.
+    /// The model of the baseline run.
     pub fn model(&self) -> Model {
         self.base.clone()
     }
 
-    /// The models of the base and the arms.
+    /// The models of the baseline and the arms.
     pub fn models(&self) -> Vec<Model> {
         self.plans().cloned().collect()
     }

@@ -97,7 +97,7 @@ pub struct Manifest {
     /// The scenario's warnings.
     #[serde(default)]
     pub warnings: Vec<String>,
-    /// By run, the base first.
+    /// By run, the baseline first.
     pub arms: Vec<ManifestArm>,
     /// Information about the host.
     pub host: BTreeMap<String, String>,
@@ -147,7 +147,7 @@ pub struct ResultFolder {
     pub path: PathBuf,
     /// The models and host information.
     pub manifest: Manifest,
-    /// By run, the base first.
+    /// By run, the baseline first.
     pub records: Vec<RunRecord>,
 }
 

@@ -229,7 +229,7 @@ impl App {
         }
     }
 
-    /// Takes those changes out of the scenario's base. They become an arm if `keeps`.
+    /// Takes those changes out of the scenario's baseline. They become an arm if `keeps`.
     pub(crate) fn end_variation(&mut self, keeps: bool) {
         let Some(varied) = self.files.variation() else { return };
         match if keeps { varied.as_arm() } else { Ok(varied.before.clone()) } {

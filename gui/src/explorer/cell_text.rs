@@ -37,7 +37,7 @@ pub fn plan_of(mut plan: Plan, base: &str, cell: &str) -> Option<Plan> {
     (with(base, &plan.changes()).ok()? == cell).then_some(plan)
 }
 
-/// The base of a `cell` that has been `edited`, which has the edits but not the cell's values. Where an edit changes a key of an input,
+/// The baseline of a `cell` that has been `edited`, which has the edits but not the cell's values. Where an edit changes a key of an input,
 /// the edit counts: the input returns to the scenario's value, or goes if the names of its levels may no longer be true.
 ///
 /// # Errors
@@ -84,7 +84,7 @@ mod tests {
     use super::*;
     use sim_scenario::shipped::Shipped;
 
-    /// The base and the plan after the last value of a key is selected, and the cell then gets another edit.
+    /// The baseline and the plan after the last value of a key is selected, and the cell then gets another edit.
     fn edited(base: &str, key: &str, values: &str, edit: impl Fn(&str) -> String) -> (String, String, Plan) {
         let mut input = Input::of(rows::find(&rows::of(base).expect("rows"), key).expect("a row"));
         input.set_values(values).expect("values");

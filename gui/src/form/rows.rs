@@ -10,7 +10,7 @@ use sim_scenario::tree::Sources;
 /// The top-level keys in the order of the form. Others follow.
 const ORDER: [&str; 8] =
     ["nodes", "network", "chain", "consensus", "execution", "workload", "rollups", "run"];
-/// Keys that are not settings of the base run.
+/// Keys that are not settings of the baseline run.
 const LEFT_OUT: [&str; 2] = ["version", "compare"];
 /// Keys whose value in a preset yields to other keys, as the degree does to the number of nodes.
 const FOLLOWING: [&str; 4] =

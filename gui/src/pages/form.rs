@@ -117,7 +117,7 @@ impl Fields {
         let notes = Notes::of(&reader::head_comment(document.text()).join("\n"));
         let is_asking = question(ui, form, &notes.question);
         ui.horizontal(|ui| {
-            if ui.add(main_button(tokens, "Run")).on_hover_text("Run the base and all arms").clicked() {
+            if ui.add(main_button(tokens, "Run")).on_hover_text("Run the baseline and all arms").clicked() {
                 cx.ask(Command::Answer);
             }
             line(ui, &mut self.search, "Search the settings", "Search the settings", 200.0);

@@ -30,7 +30,7 @@ const BELOW: f32 = 92.0;
 /// What the page remembers between frames.
 #[derive(Default)]
 pub struct Map {
-    /// The base, its question, and its numeric keys.
+    /// The baseline, its question, and its numeric keys.
     read: (String, String, Vec<Row>),
     /// The name of an axis whose values are being typed, the text, and what is wrong with it.
     draft: Option<(String, String, Option<String>)>,

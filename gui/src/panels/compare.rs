@@ -94,7 +94,7 @@ impl Compare {
             cx.ask(Action::Compare(chosen));
         }
         if !ready {
-            ui.label(note(tokens, "Select at least one run to compare with the base."));
+            ui.label(note(tokens, "Select at least one run to compare with the baseline."));
         }
     }
 

@@ -1,4 +1,4 @@
-//! The numbers of the compared runs, and by how much they differ from the base.
+//! The numbers of the compared runs, and by how much they differ from the baseline.
 
 use crate::theme::size;
 use crate::view::{Cx, Exportable, Panel};

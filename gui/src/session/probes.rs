@@ -26,7 +26,7 @@ pub struct Probes {
 }
 
 impl Probes {
-    /// Starts the probes of a scenario's base with these interventions, if `lightcone run` would. `wake` is called when they are done.
+    /// Starts the probes of a scenario's baseline with these interventions, if `lightcone run` would. `wake` is called when they are done.
     pub fn start(opened: &Opened, interventions: &[Intervention], wake: Arc<dyn Fn() + Send + Sync>) -> Self {
         // An intervention turns a forecast into a full run.
         let base = if interventions.is_empty() { &opened.scenario.base } else { &opened.model };

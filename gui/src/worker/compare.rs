@@ -43,7 +43,7 @@ impl Runner {
         (self.generation, self.playing) = (generation, false);
     }
 
-    /// Goes to the first moment at which an arm diverges from the base, and reports it.
+    /// Goes to the first moment at which an arm diverges from the baseline, and reports it.
     pub(super) async fn find_divergence(&mut self, arm: usize) -> Result<(), String> {
         self.playing = false;
         self.settle()?;

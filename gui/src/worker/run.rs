@@ -545,7 +545,7 @@ impl Runner {
     pub(super) fn settle(&mut self) -> Result<(), String> {
         let Some(live) = &mut self.live else { return Ok(()) };
         if !live.exact {
-            // The base is the furthest.
+            // The baseline is the furthest.
             let next = SimTime(live.runs.runs()[0].now().0.max(live.runs.now().0) + 1);
             live.runs.run_until(next, u64::MAX).map_err(stopped)?;
             live.exact = true;

@@ -264,7 +264,7 @@ class Run(_Folder):
         self.bottleneck: dict[str, Any] | None = self.summary.get("bottleneck")
         """The bottleneck: its `resource`, whether it was `measured`, and more. `None` if it is not stored."""
         self.digest: str = manifest["digest"]
-        """Hash of the base run's entire history; identical on every machine."""
+        """Hash of the baseline run's entire history; identical on every machine."""
         self.command: str = manifest["command"]
         """The command that reproduces it."""
         self.arms: list[str] = [arm["name"] for arm in manifest["arms"]]
@@ -293,7 +293,7 @@ class Run(_Folder):
         """The table of the answer as a data frame, with a row for each arm and metric, the scenario's metric first.
 
         `mean` is over all `seeds`, and `low` and `high` are the ends of its 95 % confidence interval. `difference` is
-        the paired difference from the base in the metric's unit, and `change` is the same as a share of the base's
+        the paired difference from the baseline in the metric's unit, and `change` is the same as a share of the baseline's
         mean. Their intervals are in the columns that end in `_low` and `_high`. `missing` says why there is no mean.
         """
         table = self.summary.get("table")

@@ -106,7 +106,7 @@ fn report(
     Ok(writeln!(out, "{verdict}")?)
 }
 
-/// The size of the base, in words.
+/// The size of the baseline, in words.
 fn size(model: &Model) -> String {
     let CostEstimate { nodes, edges, transactions, simulated_ns, .. } = estimate(model);
     format!(

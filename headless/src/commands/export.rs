@@ -9,7 +9,7 @@ use std::io::Write;
 pub fn export(task: &ExportTask, out: &mut dyn Write) -> Result<(), Failure> {
     if !task.changes.vs.is_empty() {
         return Err(Failure::BadInput(
-            "only the base is exported, so write `--set` instead of `--vs`".to_owned(),
+            "only the baseline is exported, so write `--set` instead of `--vs`".to_owned(),
         ));
     }
     let scenario = Scenario::load_with(&task.file, &task.changes)?;

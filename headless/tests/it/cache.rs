@@ -41,7 +41,7 @@ fn result(workspace: &Workspace, folder: &str) -> BTreeMap<String, Vec<u8>> {
 #[test]
 fn a_further_arm_costs_only_its_own_runs_and_gives_the_same_files() {
     let (cached, fresh) = (workspace().cached(), workspace());
-    // Without arms the base streams its transactions, and with them it does not.
+    // Without arms the baseline streams its transactions, and with them it does not.
     assert_eq!(runs_made(&cached, &format!("{RUN} --out alone")), 2);
     assert_eq!(runs_made(&cached, &format!("{RUN} {ARM} --out grown")), 2);
     assert_eq!(runs_made(&cached, &format!("{RUN} {ARM} --out found")), 0);

@@ -100,7 +100,7 @@ fn a_result_folder_is_run_again_and_said_to_be_as_recorded() {
     assert!(bench.fine(&["diff", "found", "a.ron"]).contains("made by another version"));
 }
 
-/// An arm repeats the base's blocks; a rerun must do so too, or its digest would differ.
+/// An arm repeats the baseline's blocks; a rerun must do so too, or its digest would differ.
 #[test]
 fn an_arm_that_executes_the_bases_blocks_is_made_again_with_them() {
     let bench = Bench::new();

@@ -447,6 +447,13 @@ fn explain_tells_unit_default_and_choices() {
 }
 
 #[test]
+fn explain_prints_the_file_of_a_preset() {
+    let file = include_str!("../../../sim-core/data/presets/mainnet.ron");
+    assert_eq!(fine(&["explain", "preset", "mainnet"]), file);
+    assert!(refused(&["explain", "preset", "solana"]).contains("solana-alpenglow"));
+}
+
+#[test]
 fn explain_finds_keys_by_the_names_of_the_field() {
     for (term, key) in [
         (&["focil"][..], "consensus.inclusion_lists"),

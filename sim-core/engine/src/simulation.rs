@@ -155,8 +155,8 @@ pub enum SetupError {
     /// The solver of an economy gave up, for this reason.
     #[error("no equilibrium was found: {0}")]
     NoEquilibrium(String),
-    /// The base whose equilibrium an arm starts from has this error.
-    #[error("in the base that it continues from, {0}")]
+    /// The baseline whose equilibrium an arm starts from has this error.
+    #[error("in the baseline that it continues from, {0}")]
     InBase(Box<Self>),
     /// The watcher of the solver asked it to stop.
     #[error("the search for its equilibrium was cancelled")]

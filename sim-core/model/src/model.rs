@@ -8,7 +8,7 @@
 //! | `intervention.rs` | changes during a run |
 //! | `metrics.rs` | the metrics that a scenario defines |
 //! | `limits.rs`, `contradictions.rs` | the bounds of values; settings that exclude each other |
-//! | `origin.rs` | the model of the base from whose equilibrium an arm continues, kept inside the arm's model so that it is self-contained |
+//! | `origin.rs` | the model of the baseline from whose equilibrium an arm continues, kept inside the arm's model so that it is self-contained |
 //! | `frontier.rs` | limits a chain, while it is resolved, to what its validators sustain |
 //! | `placement.rs` | the regions, hardware and roles of nodes, including the machines of rollups; followers are nodes outside the overlay |
 //! | `population.rs` | evaluates selectors before a run |
@@ -83,7 +83,7 @@ pub struct Model {
     /// What the fleets that are venues have in common.
     #[serde(default)]
     pub economy: Option<EconomyModel>,
-    /// The base whose equilibrium this one continues from or is compared with. It is solved with this model's seed.
+    /// The baseline whose equilibrium this one continues from or is compared with. It is solved with this model's seed.
     #[serde(default)]
     #[cost(None)]
     pub origin: Option<Box<Model>>,

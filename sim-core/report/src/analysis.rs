@@ -15,14 +15,14 @@ use std::collections::BTreeMap;
 
 pub use super::answer::Answer;
 
-/// The metrics of all arms, their differences from the base, and the answer.
+/// The metrics of all arms, their differences from the baseline, and the answer.
 #[derive(Clone, Debug, Serialize)]
 pub struct Analysis {
     /// The human-readable summary.
     pub answer: Answer,
     /// The table of the answer.
     pub table: OutcomeTable,
-    /// The base's bottleneck.
+    /// The baseline's bottleneck.
     pub bottleneck: Bottleneck,
     /// The bottleneck of each other arm that is congested.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -30,7 +30,7 @@ pub struct Analysis {
     /// What the seeds leave open, unless their number was fixed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub resolution: Option<Resolution>,
-    /// One entry per run; the first is the base.
+    /// One entry per run; the first is the baseline.
     pub arms: Vec<ArmSummary>,
     /// One entry per run but the first, in the same order.
     pub comparisons: Vec<Comparison>,
@@ -43,7 +43,7 @@ pub struct Analysis {
     /// The arms whose appeals are fitted again.
     #[serde(skip)]
     pub(crate) refitted_arms: Vec<String>,
-    /// For each arm after the base, the one cost that it improves.
+    /// For each arm after the baseline, the one cost that it improves.
     #[serde(skip)]
     improvements: Vec<Option<Improvement>>,
 }
@@ -61,12 +61,12 @@ impl Analysis {
     }
 }
 
-/// An arm compared with the base. Relative changes are (arm - base) / base.
+/// An arm compared with the baseline. Relative changes are (arm - base) / base.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Comparison {
     /// The arm's name.
     pub arm: String,
-    /// Change of the headline p95; `None` if one of them has no value or the base's is zero.
+    /// Change of the headline p95; `None` if one of them has no value or the baseline's is zero.
     pub p95_change: Option<f64>,
     /// Change of the headline median.
     pub p50_change: Option<f64>,
@@ -98,7 +98,7 @@ pub struct Paired {
     pub p75_ns: i64,
 }
 
-/// Computes all metrics. The first record is the base; without records, the answer reports that there are none. The table
+/// Computes all metrics. The first record is the baseline; without records, the answer reports that there are none. The table
 /// covers one seed and the default metric. The bottleneck is an estimate; `sweep::replicated` measures it.
 pub fn analyse(records: &[RunRecord]) -> Analysis {
     let arms: Vec<ArmSummary> = records.iter().map(summarise).collect();

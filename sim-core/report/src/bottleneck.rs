@@ -1,4 +1,4 @@
-//! The bottleneck: the resource whose improvement moves the scenario's metric, measured by probe runs with the base's seeds.
+//! The bottleneck: the resource whose improvement moves the scenario's metric, measured by probe runs with the baseline's seeds.
 //!
 //! **Captures** every [`Cost`] that keys declare. A resource is named only if its effect and its lead over the others are
 //! significant; otherwise the bottleneck is unresolved. **Leaves out** deadlines, timers, cores and the choice of protocols; the
@@ -77,7 +77,7 @@ pub struct Bottleneck {
     /// Whether its probes have only one seed, which cannot show what is noise.
     #[serde(skip)]
     has_one_seed: bool,
-    /// Whether the metric grows without bound in the base. Gains are then those of its growth.
+    /// Whether the metric grows without bound in the baseline. Gains are then those of its growth.
     #[serde(skip)]
     is_unbounded: bool,
     /// What `resource` and `second_resource` name, as far as they are costs.

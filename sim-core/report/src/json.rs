@@ -60,7 +60,7 @@ struct Manifest<'a> {
     command: &'a str,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     warnings: &'a [String],
-    /// The base's digest.
+    /// The baseline's digest.
     digest: &'a str,
     arms: Vec<ManifestArm<'a>>,
     host: BTreeMap<&'a str, &'a str>,
@@ -90,7 +90,7 @@ struct ManifestArm<'a> {
     model: &'a Model,
 }
 
-/// `summary.json`: the answer, the numbers of every arm, differences with the base.
+/// `summary.json`: the answer, the numbers of every arm, differences with the baseline.
 ///
 /// # Errors
 /// When a value cannot be represented in JSON.

@@ -441,6 +441,8 @@ impl Metric {
     pub fn format_interval(&self, mean: f64, ends: Option<[f64; 2]>) -> String {
         /// An interval is written with ± if its two sides differ by at most this share of its width.
         const NEARLY: f64 = 0.1;
+        /// An interval narrower than this share of the mean is left out, because it would only add digits.
+        const NEGLIGIBLE: f64 = 1e-4;
         let evened = |[low, high]: [f64; 2]| {
             let reach = (mean - low).max(high - mean);
             let is_even =
@@ -452,7 +454,7 @@ impl Metric {
                 [low, high]
             }
         };
-        match ends.filter(|[low, high]| high - low > 1e-6 * mean.abs()).map(evened) {
+        match ends.filter(|[low, high]| high - low > NEGLIGIBLE * mean.abs()).map(evened) {
             Some(ends) => self.scaled(if mean == 0.0 { ends[1] } else { mean }).interval(mean, ends),
             None => self.format(mean),
         }
@@ -646,6 +648,7 @@ mod tests {
         assert_eq!(around("action_cost_gwei", 0.000_260_544, 0.0), "0.000261 gwei");
         assert_eq!(around("mean_execution_ms", 66.2, 0.797), "66.2 ± 0.8 ms");
         assert_eq!(around("mean_execution_ms", 12.0, 0.004), "12.000 ± 0.004 ms");
+        assert_eq!(around("mean_execution_ms", 1.470_59, 0.000_01), "1.47 ms");
         assert_eq!(around("gas_per_second", 1_666_667.0, 0.0), "1.67 Mgas/s");
         assert_eq!(around("proven_p50_ms", 604_800e3, 0.0), "7.00 days");
         assert_eq!(around("stale_share", 0.997, 0.002), "99.7 ± 0.2 %");

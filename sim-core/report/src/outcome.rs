@@ -77,7 +77,7 @@ pub struct Estimate {
     pub half_width: Option<f64>,
     /// Why a seed has no value.
     pub missing: Option<Missing>,
-    /// The mean of the paired differences from the base, in the metric's unit.
+    /// The mean of the paired differences from the baseline, in the metric's unit.
     pub difference: Option<f64>,
     /// The distance from it to the farther end of its 95 % confidence interval.
     pub difference_half_width: Option<f64>,
@@ -90,11 +90,11 @@ pub struct Estimate {
     pub low: Option<f64>,
     /// Its upper end.
     pub high: Option<f64>,
-    /// The ends of the 95 % confidence interval of the difference as a share of the base's mean, after Fieller (1954). An end is
-    /// `None` if the seeds do not bound it. There are none with one seed, or if the base's mean is not positive.
+    /// The ends of the 95 % confidence interval of the difference as a share of the baseline's mean, after Fieller (1954). An end is
+    /// `None` if the seeds do not bound it. There are none with one seed, or if the baseline's mean is not positive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub relative_ends: Option<[Option<f64>; 2]>,
-    /// The estimate of the metric's [growth](Values::growth), if it is unbounded in this arm or in the base.
+    /// The estimate of the metric's [growth](Values::growth), if it is unbounded in this arm or in the baseline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub growth: Option<Box<Self>>,
     /// The seeds that keep up, if others do not.
@@ -114,9 +114,9 @@ pub struct KeepingUp {
     pub mean: f64,
 }
 
-/// A difference from the base.
+/// A difference from the baseline.
 pub struct ChangeFromBase {
-    /// Whether it is a share of the base's mean. Otherwise it has the metric's unit.
+    /// Whether it is a share of the baseline's mean. Otherwise it has the metric's unit.
     pub is_relative: bool,
     /// Its size.
     pub size: f64,
@@ -191,7 +191,7 @@ impl Estimate {
         self.missing == Some(Missing::Unbounded)
     }
 
-    /// What an arm changes if the base does not keep up: `keeps up`, or `growth -40 %`. It is empty for other arms.
+    /// What an arm changes if the baseline does not keep up: `keeps up`, or `growth -40 %`. It is empty for other arms.
     fn growth_text(&self, metric: &Metric) -> String {
         let is_compared = |growth: &&Self| growth.change(metric).is_some_and(|change| change.is_relative);
         match self.growth.as_deref().filter(is_compared) {
@@ -213,7 +213,7 @@ impl Estimate {
         }
     }
 
-    /// The difference from the base, as it is shown; `None` if there is no base to compare with.
+    /// The difference from the baseline, as it is shown; `None` if there is no base to compare with.
     pub fn change(&self, metric: &Metric) -> Option<ChangeFromBase> {
         let (difference, half) = (self.difference?, self.difference_half_width.filter(|half| *half > 0.0));
         let (base, [least, most]) = (self.mean? - difference, range(metric));
@@ -235,7 +235,7 @@ impl Estimate {
         })
     }
 
-    /// The difference from the base, relative to it or, for shares, in percentage points; empty if there is no base to compare with.
+    /// The difference from the baseline, relative to it or, for shares, in percentage points; empty if there is no base to compare with.
     pub fn change_text(&self, metric: &Metric) -> String {
         let Some(ChangeFromBase { is_relative, size, ends }) = self.change(metric) else {
             return self.growth_text(metric);
@@ -331,9 +331,9 @@ pub struct ArmRow {
 pub struct OutcomeTable {
     /// Its metrics, the scenario's own first.
     pub metrics: Vec<Metric>,
-    /// The seeds of the base.
+    /// The seeds of the baseline.
     pub seeds: Vec<u64>,
-    /// The base first.
+    /// The baseline first.
     pub arms: Vec<ArmRow>,
 }
 
@@ -342,7 +342,7 @@ pub type ArmRuns = (String, Vec<Values>);
 
 impl OutcomeTable {
     /// The table of a metric, of those that the scenario defines, and of the companions that distinguish the arms. The
-    /// first arm is the base.
+    /// first arm is the baseline.
     pub fn about(metric: &Metric, seeds: &[u64], arms: &[ArmRuns]) -> Self {
         let means = |candidate: &Metric| -> Vec<Option<f64>> {
             arms.iter().map(|(_, runs)| mean_of(candidate, runs)).collect()
@@ -384,7 +384,7 @@ impl OutcomeTable {
         Self::of(&[&[metric], &defined[..], &companions[..], online.as_slice()].concat(), seeds, arms)
     }
 
-    /// The table of these metrics. The first arm is the base.
+    /// The table of these metrics. The first arm is the baseline.
     pub fn of(metrics: &[&Metric], seeds: &[u64], arms: &[ArmRuns]) -> Self {
         let row = |(n, (name, runs)): (usize, &ArmRuns)| {
             let base = (n > 0).then(|| arms[0].1.as_slice());
@@ -549,10 +549,10 @@ mod tests {
             ("erratic", [100.0, 100.0, 100.0]),
         ]
         .map(|(name, numbers)| (name.to_owned(), runs(metric, &numbers)));
-        // t(0.975, 2) = 4.303. The deviations are 100 for the base, and 1 and 20 for the differences.
+        // t(0.975, 2) = 4.303. The deviations are 100 for the baseline, and 1 and 20 for the differences.
         let cells = OutcomeTable::about(metric, &[1, 2, 3], &arms).cells();
         assert_eq!(cells[1], ["base", "200 (0 to 448)", ""]);
-        // The base's mean may be near zero, so a constant difference may be any share of it.
+        // The baseline's mean may be near zero, so a constant difference may be any share of it.
         assert_eq!(cells[2][2], "-10 % (-100 % to -5 %)");
         assert_eq!(cells[3][2], "+5 % (no bounds) (not significant)");
         // 100 / (200 + 248) - 1.

@@ -38,7 +38,7 @@ const SHARE_TOLERANCE: f64 = 0.02;
 pub enum AnswerPart {
     /// The metric's value in an arm, which has no name if it is the only one.
     Value(Option<String>),
-    /// Its change from the base in this arm.
+    /// Its change from the baseline in this arm.
     Change(String),
     /// The bottleneck.
     Bottleneck,

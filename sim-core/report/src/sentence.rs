@@ -19,7 +19,7 @@ const OPPOSED: f64 = 0.5;
 const ONE_SEED: &str = " (one seed, so it may be noise)";
 
 impl Analysis {
-    /// The answer in one sentence: the metric, its value in the base, and the largest significant change among the arms. The
+    /// The answer in one sentence: the metric, its value in the baseline, and the largest significant change among the arms. The
     /// question in `comment`, the scenario's header, can ask for the bottleneck, and for arms by their names in double quotes.
     pub fn sentence(&self, comment: &str) -> String {
         let Some(answer) = sentence(&self.table, &self.bottleneck, comment) else {
@@ -53,13 +53,15 @@ fn sentence(table: &OutcomeTable, bottleneck: &Bottleneck, comment: &str) -> Opt
         arms.iter().partition(|row| question.contains(&format!("\"{}\"", row.arm)));
     let result = match base_estimate.mean {
         _ if arms.is_empty() => value,
-        None => format!("{value} in the base, {}", without_base(metric, base_estimate, arms, &asked)),
-        _ if asked.is_empty() => format!("{value} in the base, and {}", changes(metric, &others, arms.len())),
-        _ => format!("{value} in the base{}", asked_for(metric, &asked, &others)),
+        None => format!("{value} in the baseline, {}", without_base(metric, base_estimate, arms, &asked)),
+        _ if asked.is_empty() => {
+            format!("{value} in the baseline, and {}", changes(metric, &others, arms.len()))
+        }
+        _ => format!("{value} in the baseline{}", asked_for(metric, &asked, &others)),
     };
     let question = question.to_lowercase();
     let is_asked = metric.better != Better::Neither && ASKING.iter().any(|words| question.contains(words));
-    let whose = if asked.is_empty() { "the" } else { "the base's" };
+    let whose = if asked.is_empty() { "the" } else { "the baseline's" };
     let opening = match (bottleneck.measured, bottleneck.resource == NONE) {
         _ if !is_asked => String::new(),
         (false, _) if bottleneck.resource == UNRESOLVED => String::new(),
@@ -78,7 +80,7 @@ fn sentence(table: &OutcomeTable, bottleneck: &Bottleneck, comment: &str) -> Opt
 }
 
 /// A clause on another kind of failure that is frequent where the one that was asked about is rare, because "0 %" alone reads as a
-/// healthy chain. It is about the base, or else the worst of the `asked` arms, or else the worst of all.
+/// healthy chain. It is about the baseline, or else the worst of the `asked` arms, or else the worst of all.
 fn other_failure(table: &OutcomeTable, asked: &[&ArmRow]) -> Option<String> {
     let mut failures = table.metrics.iter().enumerate().filter(|(_, metric)| TROUBLES.contains(metric));
     failures.next().filter(|(column, _)| *column == 0)?;
@@ -92,7 +94,7 @@ fn other_failure(table: &OutcomeTable, asked: &[&ArmRow]) -> Option<String> {
         let (_, column, metric, row) = frequent.max_by(|a, b| a.0.total_cmp(&b.0))?;
         let place = match table.arms.len() {
             1 => String::new(),
-            _ if row.arm == table.arms[0].arm => " in the base".to_owned(),
+            _ if row.arm == table.arms[0].arm => " in the baseline".to_owned(),
             _ => format!(" with {}", quoted(row)),
         };
 
@@ -147,7 +149,7 @@ fn item(metric: &Metric, row: &ArmRow) -> String {
         None => "without a value ",
     };
     let is_noise = estimate.significant == Some(false) && estimate.difference != Some(0.0);
-    let noise = if is_noise { " (not significantly different from the base)" } else { "" };
+    let noise = if is_noise { " (not significantly different from the baseline)" } else { "" };
     format!("{lacks}{} with {}{noise}", in_words(metric, estimate), quoted(row))
 }
 
@@ -181,7 +183,7 @@ fn asked_for(metric: &Metric, asked: &[&ArmRow], others: &[&ArmRow]) -> String {
     format!("{named}{rest}{doubt}")
 }
 
-/// What some of `count` arms do to a metric that has a value in the base. An arm without a value is never omitted.
+/// What some of `count` arms do to a metric that has a value in the baseline. An arm without a value is never omitted.
 fn changes(metric: &Metric, arms: &[&ArmRow], count: usize) -> String {
     let (valued, lost): (Vec<&ArmRow>, Vec<&ArmRow>) =
         arms.iter().partition(|row| row.estimates[0].mean.is_some());
@@ -223,7 +225,7 @@ fn changes(metric: &Metric, arms: &[&ArmRow], count: usize) -> String {
     if valued.is_empty() { lacking } else { format!("{lacking}; {change}") }
 }
 
-/// The arms that the question names and the best one, for a metric that has no value in the base.
+/// The arms that the question names and the best one, for a metric that has no value in the baseline.
 fn without_base(metric: &Metric, base: &Estimate, arms: &[ArmRow], asked: &[&ArmRow]) -> String {
     let sign = if metric.better == Better::More { -1.0 } else { 1.0 };
     let valued = arms.iter().filter_map(|row| Some((sign * row.estimates[0].mean?, row)));
@@ -286,11 +288,11 @@ mod tests {
         // t(0.975, 2) / sqrt(3) = 2.48, which is 2.6 on a logarithmic scale with skew, and each seed loses 10 %.
         assert_eq!(
             of("mean_build_ms", "", &[base, noisy, ("fast", &[89.1, 90.0, 90.9])]),
-            "The mean build time is 100 ± 3 ms in the base, and the largest significant change is -10 %, to 90.0 ms with \"fast\"."
+            "The mean build time is 100 ± 3 ms in the baseline, and the largest significant change is -10 %, to 90.0 ms with \"fast\"."
         );
         assert!(
             of("mean_build_ms", "", &[base, noisy])
-                .ends_with("in the base, and no arm changes it significantly.")
+                .ends_with("in the baseline, and no arm changes it significantly.")
         );
     }
 
@@ -309,26 +311,27 @@ mod tests {
         };
         assert_eq!(
             said([100.0, -1.0, 50.0]),
-            "is 100 ms in the base, and it has no value (censored) with \"a\"; the largest change is -50 %, to 50.0 ms with \
+            "is 100 ms in the baseline, and it has no value (censored) with \"a\"; the largest change is -50 %, to 50.0 ms with \
              \"b\" (one seed, so it may be noise)."
         );
         assert_eq!(
             said([-1.0, 70.0, 50.0]),
-            "has no value (censored) in the base, but is 50.0 ms with \"b\"."
+            "has no value (censored) in the baseline, but is 50.0 ms with \"b\"."
         );
         assert!(
             said([100.0, 160.0, 50.0])
                 .contains("+60 %, to 160 ms with \"a\", whereas \"b\" gives -50 % (one")
         );
         assert!(!said([100.0, 160.0, 80.0]).contains("whereas"));
-        assert_eq!(said([100.0; 3]), "is 100 ms in the base, and no arm changes it.");
+        assert_eq!(said([100.0; 3]), "is 100 ms in the baseline, and no arm changes it.");
     }
 
     #[test]
     fn arms_that_the_question_quotes_come_first_and_hide_no_larger_change() {
         let said = |question: &str, last: f64| {
             let arms = [("base", &[100.0][..]), ("a", &[110.0]), ("a, b", &[80.0]), ("c", &[last])];
-            of("mean_build_ms", question, &arms).replace("The mean build time is 100 ms in the base, ", "")
+            of("mean_build_ms", question, &arms)
+                .replace("The mean build time is 100 ms in the baseline, ", "")
         };
         assert_eq!(
             said("does \"a, b\" help?", 100.0),
@@ -376,7 +379,7 @@ mod tests {
         let arms = [("base", [0.0, 0.0]), ("a", [0.0, 0.3]), ("b", [0.1, 0.4]), ("c", [0.9, 0.9])];
         assert_eq!(said(failures, "", &arms).unwrap(), "40 % with \"b\".");
         assert_eq!(said(failures, "\"a\"?", &arms).unwrap(), "30 % with \"a\".");
-        assert_eq!(said(failures, "\"b\"?", &arms[1..]).unwrap(), "30 % in the base.");
+        assert_eq!(said(failures, "\"b\"?", &arms[1..]).unwrap(), "30 % in the baseline.");
         assert_eq!(said(failures, "", &arms[1..2]).unwrap(), "30 %.");
         assert_eq!(said(failures, "", &[arms[0], arms[3]]), None);
         assert_eq!(said(["mean_build_ms", failures[1]], "", &arms), None);
@@ -390,7 +393,7 @@ mod tests {
             "The bottleneck is latency: the share of stale blocks is 50 %."
         );
         let arm = of("stale_share", "What limits \"a\"?", &[base[0], ("a", &[0.6])]);
-        assert!(arm.starts_with("The base's bottleneck is latency: "), "{arm}");
+        assert!(arm.starts_with("The baseline's bottleneck is latency: "), "{arm}");
         assert_eq!(of("stale_share", "how many are stale?", &base), "The share of stale blocks is 50 %.");
         assert_eq!(of("uncle_share", "what limits it?", &base), "The share of uncles is 50 %.");
     }

@@ -72,7 +72,7 @@ fn curve(run: &RunRecord) -> Vec<(f64, f64)> {
 /// two do not cross that way.
 pub fn cheaper_up_to_eth(base: &RunRecord, other: &RunRecord) -> Option<f64> {
     let (base, other) = (curve(base), curve(other));
-    // Logarithm of the cost ratio at one of `other`'s sizes, interpolated between the base's points.
+    // Logarithm of the cost ratio at one of `other`'s sizes, interpolated between the baseline's points.
     let ratio = |&(size, cost): &(f64, f64)| {
         let after = base.iter().position(|(at, _)| *at >= size)?;
         let (low, high) = (base.get(after.checked_sub(1)?)?, base[after]);

@@ -57,7 +57,7 @@ pub struct Spec {
     /// The scenario's main metric, built-in or one of `metrics`, named as in sweep tables, such as "final_p95_ms". `run` reports it for every arm, and
     /// `sensitivity` shows which parameters affect it. Default: none.
     pub answer: Option<String>,
-    /// Arms to compare with the base, paired by using the same seed. Each has a name and overrides by key path, as in
+    /// Arms to compare with the baseline, paired by using the same seed. Each has a name and overrides by key path, as in
     /// `("2x bandwidth", { "network.bandwidth": "2x" })`. Default: none.
     pub compare: Option<Vec<(String, BTreeMap<String, serde_json::Value>)>>,
 }

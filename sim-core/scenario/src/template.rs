@@ -210,7 +210,7 @@ impl Template {
         Ok((model, warnings))
     }
 
-    /// A tree with the defaults that follow the question, which is the base's in every arm.
+    /// A tree with the defaults that follow the question, which is the baseline's in every arm.
     fn with_defaults(&self, mut tree: Node) -> Node {
         if small_l1::applies(&self.tree, &self.preset, &self.sources, self.hooks) {
             small_l1::apply(&mut tree, &self.sources);

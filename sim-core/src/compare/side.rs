@@ -19,9 +19,9 @@ use thiserror::Error;
 pub struct Side {
     /// Its name in messages: its source and its arm.
     pub label: String,
-    /// The base of its experiment.
+    /// The baseline of its experiment.
     pub base: Model,
-    /// The arm, if it is not the base itself.
+    /// The arm, if it is not the baseline itself.
     pub arm: Option<Model>,
     /// Digest that was recorded when it was run before.
     pub recorded: Option<String>,
@@ -96,7 +96,7 @@ pub(crate) fn scenario_of(
 }
 
 impl Side {
-    /// The base or a named arm of an experiment; `runs` are its models, the base first, each with the digest
+    /// The baseline or a named arm of an experiment; `runs` are its models, the baseline first, each with the digest
     /// it had where it was run before.
     ///
     /// # Errors
@@ -123,8 +123,8 @@ impl Side {
         self.arm.as_ref().unwrap_or(&self.base)
     }
 
-    /// The run as its experiment makes it, at time 0: an arm with the base's workload repeats the base's block
-    /// contents, for which the base is run first.
+    /// The run as its experiment makes it, at time 0: an arm with the baseline's workload repeats the baseline's block
+    /// contents, for which the baseline is run first.
     ///
     /// # Errors
     /// [`SideError`]: it cannot be set up, or its base cannot be run.

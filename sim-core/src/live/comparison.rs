@@ -7,7 +7,7 @@ use sim_engine::simulation::Placement;
 use sim_scenario::describe::differences;
 use std::sync::Arc;
 
-/// The maximum number of runs, including the base: more colours cannot be told apart.
+/// The maximum number of runs, including the baseline: more colours cannot be told apart.
 pub const LANES_MAX: usize = 7;
 
 /// One of the runs.
@@ -19,18 +19,18 @@ pub struct Lane {
     pub model: Arc<Model>,
     /// The placement of its nodes, once it is set up.
     pub placement: Option<Arc<Placement>>,
-    /// Whether it repeats the base's blocks; false for the base.
+    /// Whether it repeats the baseline's blocks; false for the baseline.
     pub paired: bool,
     /// Time between its blocks, ns.
     pub slot_ns: u64,
-    /// Where it diverges from the base, once that was searched for.
+    /// Where it diverges from the baseline, once that was searched for.
     pub diverged: Option<Diverged>,
 }
 
 /// Runs side by side.
 #[derive(Clone)]
 pub struct Comparison {
-    /// The base first.
+    /// The baseline first.
     pub lanes: Vec<Lane>,
     /// The number of the suspended simulation.
     pub alone: u64,
@@ -39,7 +39,7 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// A comparison of models, the base first; nothing is set up yet.
+    /// A comparison of models, the baseline first; nothing is set up yet.
     pub fn new(models: &[Model], alone: u64) -> Self {
         let lane = |model: &Model| Lane {
             name: format::name(&model.name),
@@ -59,13 +59,13 @@ impl Comparison {
         }
     }
 
-    /// Records where an arm diverges from the base, and describes it.
+    /// Records where an arm diverges from the baseline, and describes it.
     pub fn diverged(&mut self, arm: usize, diverged: Diverged) -> String {
         self.lanes[arm].diverged = Some(diverged);
         self.difference(arm).unwrap_or_default()
     }
 
-    /// Where an arm diverges from the base: when, by which event, and which settings differ; `None` before the
+    /// Where an arm diverges from the baseline: when, by which event, and which settings differ; `None` before the
     /// search.
     pub fn difference(&self, arm: usize) -> Option<String> {
         let lane = self.lanes.get(arm)?;
@@ -86,7 +86,7 @@ impl Comparison {
             n if n <= 3 => format!(" Different settings: {}.", settings.join("; ")),
             n => format!(" Different settings: {}; and {} more.", settings[..3].join("; "), n - 3),
         };
-        Some(format!("{} and the base first differ at {at}. {event}{others}.{settings}", lane.name))
+        Some(format!("{} and the baseline first differ at {at}. {event}{others}.{settings}", lane.name))
     }
 }
 
@@ -99,7 +99,7 @@ fn happened(cause: &Cause, node: u32, arm: &str, at_ns: u64) -> String {
         Act::Message(kind) => format!("receives a message ({})", kind.name()),
         Act::Other => "behaves differently".to_owned(),
     };
-    let (one, other) = if cause.in_arm { (arm, "the base") } else { ("the base", arm) };
+    let (one, other) = if cause.in_arm { (arm, "the baseline") } else { ("the baseline", arm) };
     let later = match cause.other_ns {
         Some(ns) => format!("; in {other} {} later", format::duration(ns.saturating_sub(at_ns))),
         None => format!("; not in {other}"),
@@ -112,17 +112,17 @@ pub fn slot_ns(model: &Model) -> u64 {
     model.chains.first().map_or(1_000_000_000, |c| c.consensus.interval_ns())
 }
 
-/// A run that could be compared with the base.
+/// A run that could be compared with the baseline.
 #[derive(Clone)]
 pub struct Candidate {
     /// The run.
     pub model: Model,
-    /// Its differences from the base.
+    /// Its differences from the baseline.
     pub differences: Vec<String>,
 }
 
 impl Candidate {
-    /// A model, with its differences from the base.
+    /// A model, with its differences from the baseline.
     pub fn new(base: &Model, model: Model) -> Self {
         let unnamed = Model { name: base.name.clone(), ..model.clone() };
         Self { differences: differences(base, &unnamed), model }

@@ -14,7 +14,7 @@ const COMPARED: usize = 8;
 /// The polling interval for the run that is behind, simulated ns.
 const STRIDE_NS: u64 = 20_000_000;
 
-/// Where an arm diverges from the base.
+/// Where an arm diverges from the baseline.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Diverged {
     /// First recorded second whose digests differ.
@@ -34,7 +34,7 @@ pub struct Diverged {
 pub struct Cause {
     /// What the node did.
     pub act: Act,
-    /// Whether it did so in the arm rather than the base.
+    /// Whether it did so in the arm rather than the baseline.
     pub in_arm: bool,
     /// When the other run did the same, ns; `None` if not within the slot, or unknown.
     pub other_ns: Option<u64>,
@@ -55,10 +55,10 @@ pub enum Act {
     Other,
 }
 
-/// One node's state in the base and in an arm, just before they diverge.
+/// One node's state in the baseline and in an arm, just before they diverge.
 pub struct Before {
     node: u32,
-    /// Positions of the two runs: the base and the arm.
+    /// Positions of the two runs: the baseline and the arm.
     sides: [usize; 2],
     received: [[u64; MessageKind::COUNT]; 2],
     digests: [Option<NodeDigest>; 2],
@@ -158,7 +158,7 @@ fn awaited(mut run: Simulation, node: u32, act: Act) -> Option<u64> {
     None
 }
 
-/// The newest block whose state at a node differs between an arm and the base, or that only one of them has.
+/// The newest block whose state at a node differs between an arm and the baseline, or that only one of them has.
 pub fn different_block(runs: &Lockstep, arm: usize, node: u32) -> Option<BlockKey> {
     let at = |run: usize, block: Option<BlockKey>| look(&runs.runs()[run], node, block);
     let keys = |s: &Snapshot| s.blocks.iter().rev().take(COMPARED).map(|b| b.key).collect::<Vec<_>>();

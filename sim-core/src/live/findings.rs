@@ -188,7 +188,7 @@ pub fn bottleneck(scene: &Scene) -> Option<Finding> {
         } else {
             base.leader
         }),
-        when: if whole.summary.runs.len() > 1 { "of the base" } else { "" }.to_owned(),
+        when: if whole.summary.runs.len() > 1 { "of the baseline" } else { "" }.to_owned(),
         headline: answer.bottleneck.clone(),
         text: answer.sentences.first().cloned().unwrap_or_default(),
     })

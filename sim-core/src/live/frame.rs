@@ -80,11 +80,11 @@ pub struct Frame {
     pub number: u64,
     /// Time that all simulations have reached, ns.
     pub now_ns: u64,
-    /// The snapshot of the simulation, or of the base if there are several.
+    /// The snapshot of the simulation, or of the baseline if there are several.
     pub snapshot: Snapshot,
     /// The arms it is compared with.
     pub arms: Vec<Snapshot>,
-    /// Each one's iteration towards equilibrium; partial while the base is set up.
+    /// Each one's iteration towards equilibrium; partial while the baseline is set up.
     pub iterations: Vec<Option<Arc<Iteration>>>,
     /// Whether it is playing.
     pub playing: bool,

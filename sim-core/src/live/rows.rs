@@ -27,7 +27,7 @@ pub struct Cell {
     pub text: String,
     /// In the row's unit.
     pub value: Option<f64>,
-    /// (Run - base) / base, for all but the base.
+    /// (Run - base) / base, for all but the baseline.
     pub change: Option<f64>,
 }
 
@@ -58,7 +58,7 @@ impl Measure {
     }
 }
 
-/// A row of quantities: the first is the base's.
+/// A row of quantities: the first is the baseline's.
 pub fn row(name: &str, values: &[Option<f64>], measure: Measure) -> Row {
     let base = values.first().copied().flatten();
     let (unit, per_unit) = measure.unit();

@@ -39,7 +39,7 @@ pub struct Opened {
 pub struct Scene {
     /// The number of the run that was started last; never reused.
     pub generation: u64,
-    /// Which of the compared runs is shown; 0: the base, or the only one.
+    /// Which of the compared runs is shown; 0: the baseline, or the only one.
     lane: usize,
     /// Runs side by side, if any.
     pub comparison: Option<Comparison>,
@@ -59,7 +59,7 @@ pub struct Scene {
     pub too_late: Option<Change>,
     /// The changes whose effects are measured.
     pub effects: Vec<(Intervention, State)>,
-    /// The bottleneck that probes have measured for the base with its present interventions.
+    /// The bottleneck that probes have measured for the baseline with its present interventions.
     pub probed: Option<Arc<Bottleneck>>,
 }
 
@@ -91,7 +91,7 @@ impl Scene {
         self.shown_lane().map_or(&self.frame.interventions, |lane| &lane.model.interventions)
     }
 
-    /// The scenario's base and then its arms, without those of its interventions that have been undone.
+    /// The scenario's baseline and then its arms, without those of its interventions that have been undone.
     pub fn models(&self) -> Vec<Model> {
         let Some(Opened { scenario, .. }) = self.opened.as_deref() else { return Vec::new() };
         let mut models: Vec<Model> = scenario.plans().cloned().collect();
@@ -103,7 +103,7 @@ impl Scene {
         models
     }
 
-    /// Which of the compared runs the panels show; 0: the base, or the only one.
+    /// Which of the compared runs the panels show; 0: the baseline, or the only one.
     pub fn lane(&self) -> usize {
         self.lane
     }
@@ -199,7 +199,7 @@ impl Scene {
         spent.filter(|(_, spent)| spent.total_ns() > 0).collect()
     }
 
-    /// Digests of the runs' records, the base's first, once all are over: what the command line prints.
+    /// Digests of the runs' records, the baseline's first, once all are over: what the command line prints.
     pub fn digests(&self) -> &[String] {
         self.whole().filter(|_| self.frame.finished).map_or(&[], |whole| &whole.digests)
     }

@@ -17,7 +17,7 @@ pub struct Summary {
     pub answer: Answer,
     /// Its table.
     pub table: Table,
-    /// By run, the base first.
+    /// By run, the baseline first.
     pub runs: Vec<Run>,
 }
 
@@ -36,7 +36,7 @@ pub struct Answer {
     pub bottleneck: String,
     /// The line below the headline.
     pub detail: String,
-    /// The evidence, the base, its limits and its finality.
+    /// The evidence, the baseline, its limits and its finality.
     pub sentences: Vec<String>,
 }
 

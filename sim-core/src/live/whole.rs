@@ -32,7 +32,7 @@ pub struct Whole {
     pub summary: Summary,
     /// Whether its estimate of the bottleneck names anything.
     pub has_estimate: bool,
-    /// Their rollups by run, the base first.
+    /// Their rollups by run, the baseline first.
     pub rollups: Vec<Rollups>,
     /// Their rollups one by one, likewise.
     pub venues: Vec<Venues>,

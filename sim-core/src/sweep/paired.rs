@@ -114,7 +114,7 @@ impl Paired<'_> {
         run_key(model, repeats_blocks(&self.base, model).then_some(&self.base))
     }
 
-    /// The run of the base, or of another model with its seed.
+    /// The run of the baseline, or of another model with its seed.
     pub fn run(&self, model: &Model) -> Result<RunExcerpt, ExperimentError> {
         let (experiment, key, progress) = (self.experiment, self.key(model), RunProgress::default());
         if let Some(known) = lock(&experiment.known).get(&key) {

@@ -64,7 +64,7 @@ pub fn first_seeds(scenario: &Scenario) -> u32 {
 /// The runs of a scenario.
 #[non_exhaustive]
 pub struct Replicated {
-    /// The records of the first seed, the base first.
+    /// The records of the first seed, the baseline first.
     pub records: Vec<RunRecord>,
     /// Their analysis, with the table and the bottleneck of all seeds.
     pub analysis: Analysis,
@@ -78,7 +78,7 @@ pub struct Replicated {
     pub partial: Option<String>,
 }
 
-/// Runs a scenario with its `replications`. `monitor` has an entry for the base and each arm, and follows the first seed.
+/// Runs a scenario with its `replications`. `monitor` has an entry for the baseline and each arm, and follows the first seed.
 ///
 /// # Errors
 /// The first run of an arm that fails, or [`ExperimentError::Cancelled`].
@@ -104,7 +104,7 @@ pub fn run_hosted(
     run_reporting(scenario, probing, hosting, monitor, None)
 }
 
-/// Like [`run_hosted`]. It calls `so_far` with the table of the finished runs: after the base, after the arms, and after each
+/// Like [`run_hosted`]. It calls `so_far` with the table of the finished runs: after the baseline, after the arms, and after each
 /// further seed.
 ///
 /// # Errors
@@ -119,8 +119,8 @@ pub fn run_reporting(
     run_watched(scenario, probing, hosting, monitor, so_far, None)
 }
 
-/// Like [`run_reporting`], but `so_far` is also called while the base runs. It gets a description of each table's basis, such as
-/// "2 of 20 slots of the base".
+/// Like [`run_reporting`], but `so_far` is also called while the baseline runs. It gets a description of each table's basis, such as
+/// "2 of 20 slots of the baseline".
 ///
 /// # Errors
 /// As [`run_hosted`].
@@ -167,7 +167,7 @@ fn run_watched(
         // A chain that has made no block for a while counts all its slots, although the run may still change them.
         let part = measured_slots(record).filter(|[slots, planned]| slots < planned);
         if let Some((preview, [slots, planned])) = preview.zip(part) {
-            preview(&of_base(record), &format!("{slots} of {planned} slots of the base"));
+            preview(&of_base(record), &format!("{slots} of {planned} slots of the baseline"));
         }
     };
     let watch = |run: usize| Watch::new(&monitor.runs[run], &monitor.cancel);
@@ -284,7 +284,7 @@ fn run_watched(
     Ok(Replicated { records, analysis, arms, runs: made + found, found, partial })
 }
 
-/// The probes of the base over the seeds of `arms`. `run` gives the runs of some models in a replication.
+/// The probes of the baseline over the seeds of `arms`. `run` gives the runs of some models in a replication.
 fn probed(
     scenario: &Scenario,
     metric: &Metric,
@@ -310,7 +310,7 @@ fn probed(
     Ok(probes)
 }
 
-/// The position of the base or arm that is the same run as a probe.
+/// The position of the baseline or arm that is the same run as a probe.
 fn equal_arm(scenario: &Scenario, probe: &Probe) -> Option<usize> {
     scenario.plans().position(|arm| Model { name: arm.name.clone(), ..probe.model.clone() } == *arm)
 }
@@ -361,7 +361,7 @@ fn warn(arm: &mut ArmSummary, kind: RunWarningKind, message: String) {
 fn measured_part(record: &RunRecord) -> Option<String> {
     let [slots, planned] = measured_slots(record)?;
     Some(format!(
-        "the base was stopped after {}, and {slots} of its {planned} slots are measured",
+        "the baseline was stopped after {}, and {slots} of its {planned} slots are measured",
         Duration(record.end_ns)
     ))
 }

@@ -152,7 +152,7 @@ fn of_metric(sweep: &Sweep, merged: &Merged, metric: &Metric) -> String {
 fn effect(sweep: &Sweep, merged: &Merged, metric: &Metric, axis: usize) -> Option<(f64, String)> {
     let name = visible(&sweep.axes[axis].name);
     let levels = Levels::new(sweep, axis, VALUES_SHOWN);
-    // The first group has the points that leave the axis alone. It is the base where one axis changes at a time.
+    // The first group has the points that leave the axis alone. It is the baseline where one axis changes at a time.
     let unchanged = (sweep.design == Design::OneAtATime).then_some(0);
     let groups = grouped(merged, 1 + levels.names.len(), |point| {
         levels.of(point).map(|level| level + 1).or(unchanged)

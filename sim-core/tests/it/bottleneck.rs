@@ -126,7 +126,7 @@ fn probes_and_replications_change_no_record_and_reuse_arms() {
     assert!(
         replicated.records.iter().map(|record| &record.digest).eq(plain.iter().map(|record| &record.digest))
     );
-    // The base and the arm for each seed. The first seed rules out the probes of bandwidth and execution.
+    // The baseline and the arm for each seed. The first seed rules out the probes of bandwidth and execution.
     assert_eq!(replicated.runs, 3 * 2 + 2);
     let ruled_out: Vec<bool> =
         replicated.analysis.bottleneck.effects.iter().map(|effect| effect.is_ruled_out).collect();

@@ -166,7 +166,7 @@ fn the_stages_of_an_import_do_not_describe_a_limit_of_building() {
     assert!(of_import.stages().is_some(), "{}", of_import.evidence());
 }
 
-/// The bottleneck of the median time, given the base's run and those of the probes of latency and of bandwidth, by seed.
+/// The bottleneck of the median time, given the baseline's run and those of the probes of latency and of bandwidth, by seed.
 fn measured(base: &Values, of_latency: &[Values], of_bandwidth: &[Values]) -> Bottleneck {
     let model = parse(SLOTS, &[]).expect("a scenario").base;
     let base = vec![base.clone(); of_latency.len()];

@@ -81,7 +81,7 @@ fn a_stopped_run_resumes() {
 fn a_run_that_was_cut_short_is_not_kept() {
     let (folder, monitor) = (tempfile::tempdir().unwrap(), Monitor::new(1));
     let hosting = Hosting { keeps_partial: true, ..hosting(Some(folder.path())) };
-    // The first preview comes while the base runs.
+    // The first preview comes while the baseline runs.
     let stop = |_: &OutcomeTable, _: &str| monitor.cancel.store(true, Ordering::Relaxed);
     let scenario = scenario(1, &["run.blocks=40"]);
     let stopped = replicated::run_previewing(&scenario, Probing::Never, &hosting, &monitor, &stop);
@@ -94,7 +94,7 @@ fn a_damaged_or_unwritable_cache_changes_nothing() {
     let (folder, scenario) = (tempfile::tempdir().unwrap(), scenario(1, &[ARM]));
     let made = run(&scenario, Probing::Never, Some(folder.path()));
     let files: Vec<_> = fs::read_dir(folder.path()).unwrap().map(|entry| entry.unwrap().path()).collect();
-    // Two runs, their records, and the contents of the base.
+    // Two runs, their records, and the contents of the baseline.
     assert_eq!(files.len(), 5);
     for file in &files {
         let mut bytes = fs::read(file).unwrap();

@@ -68,7 +68,7 @@ fn the_sentence_gives_the_bound_as_it_was_typed() {
 
 #[test]
 fn the_sentence_names_what_scales_with_the_key_and_the_arms_in_which_the_conditions_always_hold() {
-    // At 30 Mgas, the base's users send 30 tx/s and the arm's 3 tx/s.
+    // At 30 Mgas, the baseline's users send 30 tx/s and the arm's 3 tx/s.
     let scenario = r#"(version: 1, host: None, run: (blocks: 4, warm_up: 1), nodes: (count: 8, stake: Equal, hardware: "datacenter"),
       network: (topology: FullMesh), chain: (gas_limit: "10 Mgas"),
       workload: Users(rate: "10 tx/s", accounts: 100, mix: { "transfer": 1 }), compare: [("idle", { "workload.rate": "1 tx/s" })])"#;
@@ -544,6 +544,6 @@ fn probes_repeat_the_blocks_of_their_base_where_they_may_and_none_stays_on_the_d
         runs.filter(|run| fs::read_to_string(run).is_ok_and(|text| text.contains("pinned:true"))).count()
     };
     assert!(pinned_runs("verified_p95 <= 2 s") >= 3);
-    // With the base's blocks, no probe could get a transaction into an earlier one.
+    // With the baseline's blocks, no probe could get a transaction into an earlier one.
     assert_eq!(pinned_runs("user_included_p50 <= 12 s"), 0);
 }

@@ -127,12 +127,12 @@ fn a_warning_stays_if_it_holds_for_one_run_and_names_its_runs() {
     let (repair, other) =
         (r#"("repair", { "network.gossip.repair": "200 ms" })"#, r#"("other", { "seed": 2 })"#);
     assert_eq!(said(other), std::slice::from_ref(&alone));
-    assert_eq!(said(repair), [format!("{alone} (in the base)")]);
+    assert_eq!(said(repair), [format!("{alone} (in the baseline)")]);
     assert_eq!(
         said(&format!("{other}, {repair}")),
-        [format!(r#"{alone} (in the base and the arm "other")"#)]
+        [format!(r#"{alone} (in the baseline and the arm "other")"#)]
     );
-    // The arm causes the problem, although the warning points at a key of the base.
+    // The arm causes the problem, although the warning points at a key of the baseline.
     let lean = r#"compare=[("lean", { "network.gossip.redundancy": 1.7 })]"#;
     assert_eq!(about_coding(CODED, &[lossy[0], lean]), [format!(r#"{alone} (in the arm "lean")"#)]);
 }

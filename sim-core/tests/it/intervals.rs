@@ -92,7 +92,7 @@ fn coverage_of_runs(metric: &Metric, runs: &[Values], truth: f64) -> f64 {
     runs.chunks(3).filter(covers).count() as f64 / (runs.len() / 3) as f64
 }
 
-/// How often the interval of a relative change contains the truth, in 1,000 tables of three seeds. The base is 56 ± 13.
+/// How often the interval of a relative change contains the truth, in 1,000 tables of three seeds. The baseline is 56 ± 13.
 fn coverage_of_change(name: &str, truth: f64, arm: impl Fn(f64, f64) -> f64) -> f64 {
     let (metric, random, mut counter) = (metric(name), draw(2), 0..);
     let mut normal = || {
@@ -237,7 +237,7 @@ fn a_constant_delay_is_an_uncertain_share_of_an_uncertain_base() {
     let values: Vec<f64> = arms[0].1.iter().filter_map(|run| run.number(metrics::ARRIVED_P50_MS)).collect();
     let plain = Intervals::new(0.95).of(&values).expect("a mean");
     let [least, most] = [plain.high(), plain.low()].map(|ms| 500.0 / ms.expect("an interval").max(0.0));
-    // The base's own interval is on a logarithmic scale, and limits how large the share can be.
+    // The baseline's own interval is on a logarithmic scale, and limits how large the share can be.
     let expected = [least, most.min(later.high.expect("an interval") / base.low.expect("an interval") - 1.0)];
     let ends = later.relative_ends.expect("an interval").map(|end| end.expect("a bound"));
     assert!(ends.iter().zip(expected).all(|(a, b)| (a / b - 1.0).abs() < 1e-3), "{ends:?}, {expected:?}");

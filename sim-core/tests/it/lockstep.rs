@@ -39,7 +39,7 @@ fn a_run_side_by_side_has_the_digest_it_has_in_an_experiment() {
     let half = SimTime(together.end().0 / 2);
     while !together.run_until(half, 1_777).unwrap() {
         let base = together.runs()[0].now();
-        assert!(together.runs()[1..].iter().all(|arm| arm.now() <= base), "no arm is ahead of the base");
+        assert!(together.runs()[1..].iter().all(|arm| arm.now() <= base), "no arm is ahead of the baseline");
     }
     let saved = together.checkpoint();
     while !together.run_until(SimTime(half.0 + 5_000_000_000), 2_001).unwrap() {}

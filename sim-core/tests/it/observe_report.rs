@@ -26,7 +26,7 @@ fn every_arm_has_a_column_and_no_table_scrolls() {
     for name in &names[1..] {
         assert_eq!(table.matches(&format!("<th>{name}</th>")).count(), 1, "{name}");
     }
-    assert_eq!(table.matches("<th>base</th>").count(), 2, "the base stands in each of the two blocks");
+    assert_eq!(table.matches("<th>base</th>").count(), 2, "the baseline stands in each of the two blocks");
     assert!(!table.contains("scroll"));
 }
 

@@ -32,7 +32,7 @@ const USERS: &str = r#"workload: Users(rate: "1 tx/s", accounts: 50, mix: (trans
 
 #[test]
 fn the_first_rows_rest_on_two_slots_and_later_ones_on_more() {
-    let slots = ["2 of 20 slots of the base", "8 of 20 slots of the base"];
+    let slots = ["2 of 20 slots of the baseline", "8 of 20 slots of the baseline"];
     // Without arms, the run streams its transactions to a file that the copies share.
     assert_eq!(bases(USERS), [&slots[..], &["1 of 2 seeds", "2 of 2 seeds"]].concat());
     let with_arm = bases(&format!(r#"{USERS}, compare: [("fast", {{ "execution.speed": 2.0 }})]"#));

@@ -293,11 +293,11 @@ fn parameters_without_effect_are_warned_about() {
             "interventions.0.change",
             "no node is in this region",
         ),
-        ("compare: [(\"same\", {})],", "compare \"same\"", "same as the base"),
+        ("compare: [(\"same\", {})],", "compare \"same\"", "same as the baseline"),
         (
             "network: (bandwidth: 2), compare: [(\"x\", { \"network.bandwidth\": 3 })],",
             "compare \"x\"",
-            "replaces the base's 2x",
+            "replaces the baseline's 2x",
         ),
         (
             "compare: [(\"x\", { \"network.latency\": \"2x\", \"network.latency_scale\": 3 })],",

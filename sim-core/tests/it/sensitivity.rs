@@ -45,7 +45,7 @@ fn analysed(text: &str, metric: Option<&str>) -> (SensitivityQuestion, Sensitivi
     (question, sensitivity)
 }
 
-/// By how much a variation moves the metric, as a share of the base; `None` if it is not significant.
+/// By how much a variation moves the metric, as a share of the baseline; `None` if it is not significant.
 fn moved(question: &SensitivityQuestion, sensitivity: &Sensitivity, name: &str) -> Option<f64> {
     let effect =
         sensitivity.effects.iter().find(|effect| question.variations[effect.variation].name.contains(name));

@@ -365,7 +365,7 @@ fn arms_run_paired_and_apart_from_each_other() {
         run_models(&[base.clone(), wider, faster.clone()], NonZeroUsize::MIN, &Monitor::new(3)).unwrap();
     let digests = |records: &[RunRecord]| records.iter().map(|r| r.digest.clone()).collect::<Vec<_>>();
     assert_eq!(digests(&all), [&swapped[0], &swapped[2], &swapped[1]].map(|r| r.digest.clone()));
-    // The arms propose what the base proposed.
+    // The arms propose what the baseline proposed.
     for (a, b) in all[0].blocks.iter().zip(&all[1].blocks) {
         assert_eq!((a.slot, a.gas_used, a.size_bytes), (b.slot, b.gas_used, b.size_bytes));
         assert!(b.execution.scheduled_ns < a.execution.scheduled_ns || a.transactions == 0);

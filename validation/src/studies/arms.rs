@@ -99,7 +99,7 @@ impl Stored {
     }
 }
 
-/// Whether the solver gave up on an arm, or on the base that it continues from.
+/// Whether the solver gave up on an arm, or on the baseline that it continues from.
 fn lacks_equilibrium(error: &ExperimentError) -> bool {
     let ExperimentError::Setup { error, .. } = error else { return false };
     let cause = if let SetupError::InBase(cause) = &**error { cause } else { error };
@@ -175,7 +175,7 @@ impl Arms {
             if is_as_printed { model_error::line(outcome.main_metric()) + "\n\n" } else { String::new() };
         let changes: String = self.set.iter().map(|change| format!(" with `{change}`")).collect();
         Ok(format!(
-            "{sentence}{}\n{bottleneck}{error}{} For `{}`{changes}, the base's digest with seed {} is `{}`.{}",
+            "{sentence}{}\n{bottleneck}{error}{} For `{}`{changes}, the baseline's digest with seed {} is `{}`.{}",
             markdown(cells(&outcome)),
             outcome.precision(),
             self.scenario,

@@ -127,7 +127,7 @@ impl Presets {
     }
 }
 
-/// An arm's value as a multiple of the base's, with its confidence interval.
+/// An arm's value as a multiple of the baseline's, with its confidence interval.
 struct Ratio {
     mean: f64,
     ends: Option<[f64; 2]>,

@@ -83,7 +83,7 @@ impl Setting {
     }
 }
 
-/// The base of a scenario, unless it is refused.
+/// The baseline of a scenario, unless it is refused.
 fn resolved(text: &str, set: Option<String>, folder: &Path) -> Option<Model> {
     let changes = Changes { set: set.into_iter().collect(), ..Changes::default() };
     let library = Library { folder: folder.to_owned(), ..Library::default() };

@@ -57,7 +57,7 @@ fn compared_arms_stand_on_one_clock_and_have_the_digests_they_have_without_the_w
         assert!((0..4).all(|lane| session.snapshot_of(lane).now_ns == to), "one clock");
     }
     assert_eq!(window.state().session.frame.verified.map(|(_, equal)| equal), Some(true));
-    // As an experiment does it: the base to its end, then the arms with its contents.
+    // As an experiment does it: the baseline to its end, then the arms with its contents.
     let mut base = Simulation::of(scenario.base.clone()).expect("the plan is sound");
     base.run().expect("it runs");
     let contents = Arc::new(base.contents());
@@ -243,6 +243,6 @@ fn a_selection_in_a_larger_run_is_shown_there_and_left_out_of_a_smaller_one() {
         }
     }
     window.state_mut().session.end_comparison();
-    until(&mut window, "the base runs alone", |app| app.session.is_ready());
+    until(&mut window, "the baseline runs alone", |app| app.session.is_ready());
     assert_eq!(selected(&window), (None, None, None, vec![5]));
 }

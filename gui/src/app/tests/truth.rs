@@ -203,7 +203,7 @@ fn the_first_difference_names_the_event_and_the_settings() {
     assert!(cause.other_ns.is_some_and(|ns| ns > diverged.at_ns), "{cause:?}");
     let text = comparison.difference(1).expect("in words");
     for part in [
-        "has executed the block of slot 1 in 10x execution speed; in the base",
+        "has executed the block of slot 1 in 10x execution speed; in the baseline",
         " later",
         "Different settings: ",
     ] {

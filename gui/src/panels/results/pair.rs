@@ -71,7 +71,7 @@ impl Chooser {
             let [a, b] = chosen.each_ref().map(|wanted| runs.iter().position(|run| key(*run) == *wanted));
             Some([a?, b?])
         });
-        // At first: the base of the shown folder and its first arm, or else the run that was opened before it.
+        // At first: the baseline of the shown folder and its first arm, or else the run that was opened before it.
         let base =
             runs.iter().position(|(folder, _)| Some(&folder.path) == cx.results.shown.as_ref()).unwrap_or(0);
         let has_arm = runs.get(base + 1).is_some_and(|(_, run)| *run > 0);

@@ -7,6 +7,7 @@ use sim_core::explain;
 use sim_model::model::metrics::Better;
 use sim_report::metrics::{self, Metric};
 use sim_report::tables::scan::Table;
+use sim_scenario::presets;
 use std::io::Write;
 
 pub fn explain(key: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {
@@ -18,6 +19,13 @@ pub fn explain(key: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {
             explain_table(table, out)?
         }
         Some("keys") => explain::keys().iter().try_for_each(|key| writeln!(out, "{key}"))?,
+        Some(words) if let Some(name) = words.strip_prefix("preset ") => {
+            let preset = presets::named(name).ok_or_else(|| {
+                let names: Vec<_> = presets::all().map(|preset| preset.name).collect();
+                Failure::BadInput(format!("no preset is called `{name}`; there are: {}", names.join(", ")))
+            })?;
+            write!(out, "{}", preset.text)?
+        }
         Some(key) => {
             let (field, metric) = (explain::explain(key), metrics::find(key.trim()));
             match field {
@@ -54,7 +62,8 @@ fn overview(out: &mut dyn Write) -> std::io::Result<()> {
         out,
         "`lightcone explain NAME` describes a section, a key such as `network.gossip`, a metric, or a table such as `blocks.parquet`.\n\
          Any other word is searched for in their descriptions, as in `lightcone explain FOCIL` or `lightcone explain EIP-7732`.\n\
-         `lightcone explain keys` lists all keys, and `lightcone explain metrics` all metrics."
+         `lightcone explain keys` lists all keys, and `lightcone explain metrics` all metrics.\n\
+         `lightcone explain preset mainnet` prints a preset's values with their sources."
     )
 }
 

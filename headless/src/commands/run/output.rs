@@ -56,7 +56,7 @@ fn findings(base: &RunRecord, analysis: &Analysis, out: &mut dyn Write) -> std::
     let slots = slots::figures(base, &analysis.arms[0]);
     if !slots.is_empty() {
         let seed = if analysis.table.seeds.len() > 1 { ", with the first seed" } else { "" };
-        writeln!(out, "The slots of the base{seed}. Times count from the slot's start.")?;
+        writeln!(out, "The slots of the baseline{seed}. Times count from the slot's start.")?;
         let width = slots.iter().map(|row| row.label.chars().count()).max().unwrap_or(0);
         for row in slots {
             let origin = if row.is_input { "input" } else { "result" };

@@ -1,7 +1,7 @@
 //! Paired comparison of a base run and its arms.
 //!
-//! Arms share the base's seeds, so latencies, proposers and users use common random numbers. Arms with the same workload also
-//! reuse the base's block contents, and each distinct block is then executed once for all of them.
+//! Arms share the baseline's seeds, so latencies, proposers and users use common random numbers. Arms with the same workload also
+//! reuse the baseline's block contents, and each distinct block is then executed once for all of them.
 
 use super::previews::Previews;
 use super::{Resources, RunError, SetupError, Simulation, is_long};
@@ -72,7 +72,7 @@ impl RunProgress {
 /// An experiment's progress and cancellation flag.
 #[derive(Debug)]
 pub struct Monitor {
-    /// Progress by arm, the base first.
+    /// Progress by arm, the baseline first.
     pub runs: Vec<RunProgress>,
     /// Set this to cancel.
     pub cancel: AtomicBool,
@@ -169,7 +169,7 @@ fn selects_same_nodes(a: &Model, b: &Model) -> bool {
 }
 
 /// Whether slots start at the same times under both protocols. View start times depend on the network, so an arm that repeated
-/// the base's blocks would delay its own users.
+/// the baseline's blocks would delay its own users.
 fn same_slot_times(a: &ConsensusPlan, b: &ConsensusPlan) -> bool {
     let is_known = |consensus: &ConsensusPlan| consensus.keeps_time() || consensus.confirmations().is_some();
     is_known(a) && is_known(b) && a.interval_ns() == b.interval_ns()

@@ -1,9 +1,9 @@
 //! Runs a base and its arms on one clock. They stay at about the same simulated time, so they can be inspected, paused and
 //! rewound together.
 //!
-//! **Pairing.** As in [`super::experiment`], an arm with the base's workload repeats the base's block contents. These are
-//! decided at the slot's start, so the base runs first and passes them to the arms before they reach that slot. An arm
-//! therefore has the digest that [`super::experiment::run_models`] gives it, although the base has not finished (tested).
+//! **Pairing.** As in [`super::experiment`], an arm with the baseline's workload repeats the baseline's block contents. These are
+//! decided at the slot's start, so the baseline runs first and passes them to the arms before they reach that slot. An arm
+//! therefore has the digest that [`super::experiment::run_models`] gives it, although the baseline has not finished (tested).
 //!
 //! Invariant: no arm is ever ahead of its base.
 
@@ -16,7 +16,7 @@ use sim_model::kernel::time::SimTime;
 use sim_model::model::Model;
 use std::sync::Arc;
 
-/// Maximum lead of the base over its arms, ns.
+/// Maximum lead of the baseline over its arms, ns.
 const STRIDE_NS: u64 = 20_000_000;
 /// A search for a divergence divides its span into this many steps. Each step compares digests, and each division copies the runs.
 const STEPS: u64 = 32;
@@ -24,13 +24,13 @@ const STEPS: u64 = 32;
 /// A base and its arms.
 pub struct Lockstep {
     runs: Vec<Simulation>,
-    /// Whether a run repeats the base's contents; never the base itself.
+    /// Whether a run repeats the baseline's contents; never the baseline itself.
     paired: Vec<bool>,
-    /// The base's block contents, up to the latest time that it has ever reached.
+    /// The baseline's block contents, up to the latest time that it has ever reached.
     contents: Arc<Vec<Arc<Pinned>>>,
-    /// Number of slots begun on all the base's chains; each slot brings new contents.
+    /// Number of slots begun on all the baseline's chains; each slot brings new contents.
     begun: u64,
-    /// Slot duration of each of the base's chains, ns.
+    /// Slot duration of each of the baseline's chains, ns.
     slots_ns: Vec<u64>,
 }
 
@@ -47,7 +47,7 @@ pub struct Parting {
 }
 
 impl Lockstep {
-    /// Creates all runs at time 0; the first model is the base.
+    /// Creates all runs at time 0; the first model is the baseline.
     ///
     /// # Errors
     /// As [`Simulation::of`], with the index of the model.
@@ -70,7 +70,7 @@ impl Lockstep {
         Ok(Self { runs, paired, contents, begun: 0, slots_ns })
     }
 
-    /// Combines runs that share no block contents. All must be at the same time; the first is the base.
+    /// Combines runs that share no block contents. All must be at the same time; the first is the baseline.
     ///
     /// # Panics
     /// If `runs` is empty.
@@ -81,17 +81,17 @@ impl Lockstep {
         Self { paired: vec![false; runs.len()], runs, contents, begun: 0, slots_ns }
     }
 
-    /// The runs, the base first.
+    /// The runs, the baseline first.
     pub fn runs(&self) -> &[Simulation] {
         &self.runs
     }
 
-    /// Returns the owned runs, the base first.
+    /// Returns the owned runs, the baseline first.
     pub fn into_runs(self) -> impl Iterator<Item = Simulation> {
         self.runs.into_iter()
     }
 
-    /// Independent copies of the runs in their current state, the base first, to finish or continue elsewhere. They are as
+    /// Independent copies of the runs in their current state, the baseline first, to finish or continue elsewhere. They are as
     /// cheap as a checkpoint.
     pub fn copies(&self) -> Vec<Simulation> {
         let copy = |run: &Simulation| Simulation {
@@ -108,7 +108,7 @@ impl Lockstep {
         if let [run] = &mut self.runs[..] { Some(run) } else { None }
     }
 
-    /// Whether a run repeats the base's block contents.
+    /// Whether a run repeats the baseline's block contents.
     pub fn is_paired(&self, run: usize) -> bool {
         self.paired[run]
     }
@@ -189,7 +189,7 @@ impl Lockstep {
         Ok(())
     }
 
-    /// Handles the base's next event and advances the arms to that time.
+    /// Handles the baseline's next event and advances the arms to that time.
     ///
     /// # Errors
     /// As [`Lockstep::run_until`].
@@ -203,9 +203,9 @@ impl Lockstep {
         Ok(())
     }
 
-    /// Passes the base's new block contents to the arms.
+    /// Passes the baseline's new block contents to the arms.
     fn share(&mut self) {
-        // The start of a slot has been handled once the base is past it.
+        // The start of a slot has been handled once the baseline is past it.
         let past_ns = self.runs[0].now().0.saturating_sub(1);
         let begun: u64 = self.slots_ns.iter().map(|slot_ns| past_ns / slot_ns).sum();
         if begun > self.begun && self.paired.contains(&true) {
@@ -233,7 +233,7 @@ impl Lockstep {
         self.runs.iter().map(Simulation::checkpoint_bytes).sum()
     }
 
-    /// Restores an earlier or later checkpoint. The base's later block contents are kept, because it will produce them again.
+    /// Restores an earlier or later checkpoint. The baseline's later block contents are kept, because it will produce them again.
     pub fn restore(&mut self, saved: &SavedRuns) {
         for (run, saved) in self.runs.iter_mut().zip(&saved.0) {
             run.restore(saved);
@@ -241,7 +241,7 @@ impl Lockstep {
         self.pin();
     }
 
-    /// The first recorded second and node group in which a run differs from the base, within the time that both have reached.
+    /// The first recorded second and node group in which a run differs from the baseline, within the time that both have reached.
     pub fn divergence(&self, run: usize) -> Option<Divergence> {
         let (a, b) = (self.runs[0].trail(), self.runs[run].trail());
         let both = a.seconds().len().min(b.seconds().len());
@@ -251,12 +251,12 @@ impl Lockstep {
         first_divergence(a, b).filter(|d| !comparable || last.is_some_and(|last| d.second <= last))
     }
 
-    /// Whether a run differs from the base now, at any node.
+    /// Whether a run differs from the baseline now, at any node.
     pub fn differs(&self, run: usize) -> bool {
         self.runs[0].digest() != self.runs[run].digest()
     }
 
-    /// Nodes whose histories differ between the base and a run, ascending; all if the node counts differ.
+    /// Nodes whose histories differ between the baseline and a run, ascending; all if the node counts differ.
     pub fn different_nodes(&self, run: usize) -> Vec<u32> {
         let (a, b) = (self.runs[0].node_digests(), self.runs[run].node_digests());
         if a.len() != b.len() {
@@ -265,7 +265,7 @@ impl Lockstep {
         (0..a.len()).filter(|n| a[*n] != b[*n]).map(|n| n as u32).collect()
     }
 
-    /// Finds the first divergence of a run from the base between now and `until`. Returns `None` if they stay equal or `go_on`
+    /// Finds the first divergence of a run from the baseline between now and `until`. Returns `None` if they stay equal or `go_on`
     /// returns false. Only these two runs advance; [`Lockstep::restore`] resynchronises all runs.
     ///
     /// # Errors
@@ -285,7 +285,7 @@ impl Lockstep {
         Ok(Some(Parting { at_ns, nodes: self.different_nodes(run) }))
     }
 
-    /// Advances the base and a run that equals it, by the most multiples of `resolution_ns` after which they are still equal.
+    /// Advances the baseline and a run that equals it, by the most multiples of `resolution_ns` after which they are still equal.
     /// Returns the time reached; `None` if they are equal at `until`, or if `go_on` returns false.
     ///
     /// Differences persist, so ever shorter steps locate them.
@@ -326,7 +326,7 @@ impl Lockstep {
         }
     }
 
-    /// Advances the base to `to`, and then one other run.
+    /// Advances the baseline to `to`, and then one other run.
     ///
     /// # Errors
     /// As [`Lockstep::run_until`].

@@ -12,7 +12,7 @@
 //!
 //! **Parameters.** [`UsersPlan`].
 //!
-//! Pinned contents: the block of a slot holds the transactions it held in the base run; arms of a comparison
+//! Pinned contents: the block of a slot holds the transactions it held in the baseline run; arms of a comparison
 //! then execute the same blocks. Where a block is lost in the arm, what it held is offered to the proposers
 //! after it, so that the arm carries the same load.
 

@@ -1,4 +1,4 @@
-//! The base of a model's equilibrium. It is part of the model, so the model alone still determines the result.
+//! The baseline of a model's equilibrium. It is part of the model, so the model alone still determines the result.
 
 use super::{EquilibriumModel, Model};
 use crate::model::run::RunPlan;
@@ -48,7 +48,7 @@ impl Model {
         }
     }
 
-    /// Makes this model a change of `base`, as an arm is: it keeps the base's fitted appeals and continues from its equilibrium. Nothing
+    /// Makes this model a change of `base`, as an arm is: it keeps the baseline's fitted appeals and continues from its equilibrium. Nothing
     /// happens unless both have appeals, or if it has an origin already.
     pub fn continue_from(&mut self, base: &Self) {
         if self.origin.is_none() && self.has_appeal() && base.has_appeal() {
@@ -74,7 +74,7 @@ impl Model {
         self.origin.as_deref().filter(|_| self.inherits_appeal()).unwrap_or(self)
     }
 
-    /// The base from whose equilibrium it continues, with its own seed.
+    /// The baseline from whose equilibrium it continues, with its own seed.
     pub fn origin(&self) -> Option<Self> {
         self.origin.as_deref().map(|base| Self { seed: self.seed, ..base.clone() })
     }

@@ -31,7 +31,7 @@ pub const OVERLOADED_HOSTS: &str = "On some machines, messages waited for a core
 pub const HIDDEN_SLOTS: &str = "These worst-case blocks are assumed to defeat prefetching, so each core reads their slots from the \
     disk one at a time. `execution.prefetch` gives blocks whose slots can be foreseen.";
 /// The engine's warning that an arm could not repeat its base's blocks.
-pub const OTHER_BLOCKS: &str = "its blocks are not those of the base: the workload or its timing differs";
+pub const OTHER_BLOCKS: &str = "its blocks are not those of the baseline: the workload or its timing differs";
 
 /// The warnings that follow from a record alone. The engine stores them in it.
 pub fn of_record(record: &RunRecord) -> Vec<RunWarning> {

@@ -91,7 +91,7 @@ fn votes_text(base: &Run<'_>, arm: &Run<'_>) -> String {
     format!(", late votes {} -> {}", percent(late[0]), percent(late[1]))
 }
 
-/// Where the largest part of the delay differs from the base's: `, delayed most by execution`.
+/// Where the largest part of the delay differs from the baseline's: `, delayed most by execution`.
 fn moved_text(base: &Run<'_>, arm: &Run<'_>) -> String {
     let leader = |run: &Run<'_>| run.summary.verdict.leader().map(|(resource, _)| resource);
     match (leader(base), leader(arm)) {

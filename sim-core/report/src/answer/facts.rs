@@ -110,13 +110,13 @@ impl Fact {
         format!("{} {}{space}{}", self.verb, self.value, self.rest)
     }
 
-    /// `wait 1.13 s (base: 23.1 s)`; with the text after the value if that differs from the base's.
+    /// `wait 1.13 s (base: 23.1 s)`; with the text after the value if that differs from the baseline's.
     fn against(&self, base: &Self) -> String {
         let rest = if self.rest == base.rest { String::new() } else { format!(" {}", self.rest) };
         format!("{} {}{rest} (base: {})", self.what, self.value, base.value)
     }
 
-    /// `wait 1.13 s`, if the base has no such fact.
+    /// `wait 1.13 s`, if the baseline has no such fact.
     fn alone(&self) -> String {
         format!("{} {}", self.what, self.value)
     }
@@ -148,7 +148,7 @@ impl Statement {
     }
 }
 
-/// An arm's differences from the base, the most important first.
+/// An arm's differences from the baseline, the most important first.
 pub fn differences(base: &[Statement], arm: &[Statement]) -> Vec<String> {
     let mut told = Vec::new();
     for statement in arm {

@@ -2,7 +2,7 @@
 //!
 //! A [`Subject`] is something that scenarios ask about: how long users of rollups wait, what swaps cost, how journeys over bridges
 //! end, what limits the blocks of a chain. Each is a small file, registered in [`SUBJECTS`], that specifies which models ask about it
-//! and what a run reports. A run reports numbers with their wording ([`facts`]), so that every arm is compared with the base by one
+//! and what a run reports. A run reports numbers with their wording ([`facts`]), so that every arm is compared with the baseline by one
 //! rule. [`limits`] names the limits reached, with key and value; [`health`] reports problems of the chain itself.
 //!
 //! Pure functions of records. The constructors of facts, limits and troubles take plain numbers, so a running simulation can use the
@@ -92,7 +92,7 @@ pub trait Subject: Sync {
         reported.iter().filter_map(Statement::sentence).collect()
     }
 
-    /// An arm's differences from the base, the most important first.
+    /// An arm's differences from the baseline, the most important first.
     fn changes(&self, base: Reported<'_>, arm: Reported<'_>) -> Vec<String> {
         differences(base.statements, arm.statements)
     }
@@ -120,23 +120,23 @@ const CHANGES: usize = 4;
 /// The answer: what a person reads at a glance.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Answer {
-    /// Everything in one line: the base, each arm's changes, the limits reached.
+    /// Everything in one line: the baseline, each arm's changes, the limits reached.
     pub headline: String,
     /// The sentence that names the bottleneck, with which the headline begins.
     pub bottleneck: String,
     /// What the probes measured, as a sentence.
     pub evidence: String,
-    /// The definition of its numbers, including the base's sample size.
+    /// The definition of its numbers, including the baseline's sample size.
     pub detail: String,
-    /// The base's results, a sentence each, the most important first.
+    /// The baseline's results, a sentence each, the most important first.
     pub base: Vec<String>,
     /// What every arm changes, in the order of the runs.
     pub arms: Vec<ArmAnswer>,
     /// The limits reached, a sentence each.
     pub limits: Vec<String>,
-    /// If the base's blocks are a subject: their next bottleneck, and their distance from the physical lower bound, a sentence each.
+    /// If the baseline's blocks are a subject: their next bottleneck, and their distance from the physical lower bound, a sentence each.
     pub beyond: Vec<String>,
-    /// What finality means in the base, and under epochs what became of it; empty without slots.
+    /// What finality means in the baseline, and under epochs what became of it; empty without slots.
     pub finality: String,
 }
 
@@ -150,7 +150,7 @@ pub struct ArmAnswer {
 }
 
 impl std::fmt::Display for Answer {
-    /// One line each for the base, the arms, the limits and the definition of the numbers.
+    /// One line each for the baseline, the arms, the limits and the definition of the numbers.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if !self.bottleneck.is_empty() {
             writeln!(f, "{} {}", self.bottleneck, self.evidence)?;
@@ -177,7 +177,7 @@ impl std::fmt::Display for Answer {
 pub struct Finding {
     /// Name of the subject.
     pub subject: &'static str,
-    /// By run, the base first.
+    /// By run, the baseline first.
     pub runs: Vec<Vec<Statement>>,
 }
 
@@ -190,7 +190,7 @@ pub struct Findings {
     pub limits: Vec<Binding>,
 }
 
-/// Answers with the records of runs and their summaries, the base first.
+/// Answers with the records of runs and their summaries, the baseline first.
 pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findings) {
     let runs: Vec<Run<'_>> =
         records.iter().zip(summaries).map(|(record, summary)| Run::new(record, summary)).collect();
@@ -248,7 +248,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
             health::of(arm.record).clause().or_else(|| has_stalled.then(|| "the chain stalls".to_owned()));
         let mut changes: Vec<String> = trouble.into_iter().chain(reported.iter().flat_map(changes)).collect();
         changes.truncate(CHANGES);
-        let text = if changes.is_empty() { "as the base".to_owned() } else { changes.join(", ") };
+        let text = if changes.is_empty() { "as the baseline".to_owned() } else { changes.join(", ") };
         ArmAnswer { arm: arm.summary.name.clone(), text }
     });
     let arms: Vec<ArmAnswer> = arms.collect();
@@ -271,7 +271,7 @@ pub fn answer(records: &[RunRecord], summaries: &[ArmSummary]) -> (Answer, Findi
     (answer, Findings { findings, limits: binding })
 }
 
-/// Whether the base asks about a subject, or an arm if only arms have rollups.
+/// Whether the baseline asks about a subject, or an arm if only arms have rollups.
 fn asked(subject: &dyn Subject, runs: &[Run<'_>]) -> bool {
     let without = runs[0].record.model.rollups.is_empty();
     runs.iter()
@@ -280,7 +280,7 @@ fn asked(subject: &dyn Subject, runs: &[Run<'_>]) -> bool {
         .any(|(n, model)| (n == 0 || without && !model.rollups.is_empty()) && subject.asked(model))
 }
 
-/// What finality means in the base, and which arms have single-slot finality although the base has not.
+/// What finality means in the baseline, and which arms have single-slot finality although the baseline has not.
 fn finality(base: &Run<'_>, arms: &[Run<'_>]) -> String {
     let is_single_slot = |run: &Run<'_>| run.record.model.chains[0].has_single_slot_finality();
     let others = arms.iter().filter(|arm| is_single_slot(arm) && !is_single_slot(base));

@@ -1,4 +1,4 @@
-//! What the arms say about bottlenecks: their own if they are congested, and whether an estimate of the base's can stand.
+//! What the arms say about bottlenecks: their own if they are congested, and whether an estimate of the baseline's can stand.
 
 use super::effects::gain;
 use super::estimate::{CORES_SATURATED, executes_too_slowly};
@@ -76,7 +76,7 @@ pub(crate) fn congested_in_words(arms: &[Congested]) -> String {
     arms.iter().enumerate().map(sentence).collect()
 }
 
-/// How an arm differs from the base if it improves one cost and changes nothing else. Such an arm is a probe.
+/// How an arm differs from the baseline if it improves one cost and changes nothing else. Such an arm is a probe.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Improvement {
     lever: Lever,
@@ -108,7 +108,7 @@ impl Improvement {
     }
 }
 
-/// Corrects an estimate that the table contradicts. `improvements` has an entry for each arm after the base.
+/// Corrects an estimate that the table contradicts. `improvements` has an entry for each arm after the baseline.
 pub(crate) fn checked_against(
     mut bottleneck: Bottleneck,
     table: &OutcomeTable,

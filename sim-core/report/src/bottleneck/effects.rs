@@ -24,7 +24,7 @@ pub struct ProbeEffect {
     #[serde(flatten)]
     pub estimate: Estimate,
     /// The improvement over the larger of the two values, from -1 to 1: a time that halves or a throughput that doubles gains 0.5.
-    /// If the metric grows without bound in the base, it is the improvement of that growth.
+    /// If the metric grows without bound in the baseline, it is the improvement of that growth.
     pub gain: f64,
     /// Whether the seeds leave open if it helps: its gain is not significant, and its confidence interval includes one that helps.
     pub is_unresolved: bool,
@@ -71,7 +71,7 @@ fn compared<'r>(metric: &Metric, base: &[Values], runs: &'r [Values]) -> Cow<'r,
     if is_unbounded(metric, base) { Cow::Owned(as_growth(metric, runs)) } else { Cow::Borrowed(runs) }
 }
 
-/// The base's value from which gains count. A value that is never reached is worse than any that is.
+/// The baseline's value from which gains count. A value that is never reached is worse than any that is.
 fn reference(metric: &Metric, base: &[Values], probes: &[Probe]) -> f64 {
     let mean = |runs: &[Values]| mean_of(metric, &compared(metric, base, runs));
     mean(base).unwrap_or_else(|| {

@@ -9,7 +9,7 @@ use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 
 impl Bottleneck {
-    /// The bottleneck that probes show, given the base's runs.
+    /// The bottleneck that probes show, given the baseline's runs.
     pub fn measured(metric: &Metric, base: &[Values], probes: &[Probe]) -> Self {
         let mut ranked: Vec<(ProbeEffect, &Probe)> =
             effects(metric, base, probes).into_iter().zip(probes).collect();

@@ -9,7 +9,7 @@ use crate::outcome::Values;
 /// A probe with less than this share of the best gain with the first seed is behind.
 const BEHIND: f64 = 0.5;
 
-/// A first probe's gain with one seed; `None` if it or the base has no value.
+/// A first probe's gain with one seed; `None` if it or the baseline has no value.
 fn gain(metric: &Metric, base: &[Values], probe: &Probe, seed: usize) -> Option<f64> {
     let run = probe.runs.get(seed).filter(|_| probe.factor == NEAR.0)?;
     let alone = Probe { runs: vec![run.clone()], model: probe.model.clone(), levers: Vec::new(), ..*probe };
@@ -38,7 +38,7 @@ fn is_steady(values: &[f64]) -> bool {
 }
 
 /// The positions of the probes that were left behind and need the other seeds after all: the leader's effect is not
-/// significant, the base varies much between seeds, or the leader's lead is small for how much its gain varies.
+/// significant, the baseline varies much between seeds, or the leader's lead is small for how much its gain varies.
 pub fn reopened(metric: &Metric, base: &[Values], probes: &[Probe]) -> Vec<usize> {
     let is_shown = |effect: &ProbeEffect| effect.helps() && !effect.is_unresolved;
     let of_base: Option<Vec<f64>> = base.iter().map(|run| run.number(metric)).collect();

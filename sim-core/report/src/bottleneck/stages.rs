@@ -10,14 +10,14 @@ use sim_model::model::Model;
 use sim_model::model::metrics::Better;
 use std::ops::Range;
 
-/// A run of the base with some resources improved.
+/// A run of the baseline with some resources improved.
 #[derive(Clone, Debug)]
 pub struct Probe {
     pub(super) levers: Vec<Lever>,
     pub(super) factor: u64,
-    /// Its model, with the base's seed.
+    /// Its model, with the baseline's seed.
     pub model: Model,
-    /// Its runs, with the seeds of the base's, or only with the first if that has ruled it out.
+    /// Its runs, with the seeds of the baseline's, or only with the first if that has ruled it out.
     pub runs: Vec<Values>,
 }
 
@@ -44,7 +44,7 @@ pub fn first_probes(base: &Model) -> Vec<Model> {
         .collect()
 }
 
-/// Makes the probe runs from which [`measured`](super::Bottleneck::measured) decides. `runs` are the base's, and `run` returns those of each model
+/// Makes the probe runs from which [`measured`](super::Bottleneck::measured) decides. `runs` are the baseline's, and `run` returns those of each model
 /// that it is given, with the same seeds.
 ///
 /// # Errors

@@ -83,7 +83,7 @@ impl Bottleneck {
         }
         if self.effects.is_empty() {
             return format!(
-                "The base has nothing to improve in {}; other arms are not probed.",
+                "The baseline has nothing to improve in {}; other arms are not probed.",
                 metric.name()
             );
         }

@@ -12,7 +12,7 @@ use sim_model::records::stages;
 /// The stages of an import do not describe a building that takes this many times as long.
 const SLOWER_BUILDING: f64 = 1.25;
 
-/// The work on the base's mean block that limits the metric. Times are in ns.
+/// The work on the baseline's mean block that limits the metric. Times are in ns.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Work {
     /// Executing it, on the machines that the metric is about.

@@ -74,7 +74,7 @@ pub fn by_arm(records: &[RunRecord]) -> Option<Figure> {
     )
 }
 
-/// By region, slowest first, one panel per run; `None` with fewer than two regions in the base.
+/// By region, slowest first, one panel per run; `None` with fewer than two regions in the baseline.
 pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
     let all: Vec<Vec<(f64, [Bar; 2])>> = records.iter().map(regions_of).collect();
     let order: Vec<String> = all.first()?.iter().map(|(_, pair)| pair[0].names[1].clone()).collect();
@@ -87,7 +87,7 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
          the overlay differs.";
     let heads = ["arm", "region", "pairs"];
     let sorted = |mut bars: Vec<(f64, [Bar; 2])>| -> Vec<[Bar; 2]> {
-        // In the order of the base in every panel.
+        // In the order of the baseline in every panel.
         bars.cold_sort_by_key(|(_, pair)| rank(&pair[0].names[1]));
         bars.into_iter().map(|(_, pair)| pair).collect()
     };
@@ -99,7 +99,7 @@ pub fn by_region(records: &[RunRecord]) -> Option<Figure> {
     let all: Vec<Vec<[Bar; 2]>> = all.into_iter().map(sorted).collect();
     let (unit, parts) = shown(all.iter().flatten().flatten())?;
     let table = table(&heads, all.iter().flatten().flatten(), &parts, unit);
-    let mut canvas = Canvas::column(title, "Every run; means, the base's slowest region first");
+    let mut canvas = Canvas::column(title, "Every run; means, the baseline's slowest region first");
     canvas.legend(&part_legend(&parts));
     let most = all.iter().flatten().map(|pair| pair[0].total()).fold(0.0, f64::max) / unit.ns as f64;
     let rows = all.iter().map(Vec::len).max().unwrap_or(0);

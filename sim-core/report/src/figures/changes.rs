@@ -17,7 +17,7 @@ const REACH: f64 = 1.5;
 /// A relative change below this is labelled as zero, as in the table.
 const ROUNDING: f64 = 0.0005;
 
-/// The figure of a table's first metric; `None` if no arm can be compared with the base.
+/// The figure of a table's first metric; `None` if no arm can be compared with the baseline.
 pub(super) fn figure(outcome: &OutcomeTable) -> Option<Figure> {
     let (metric, (base, arms)) = (outcome.main_metric()?, outcome.arms.split_first()?);
     let changes: Vec<Option<ChangeFromBase>> =
@@ -41,11 +41,13 @@ pub(super) fn figure(outcome: &OutcomeTable) -> Option<Figure> {
     let title = format!("Change in the {}", metric.label());
     let has_intervals = known().any(|change| change.ends.is_some());
     let intervals = if has_intervals { ", with 95 % confidence intervals" } else { "" };
-    let mut canvas =
-        Canvas::column(&title, &format!("Against {} in the base{intervals}", base.estimates[0].text(metric)));
+    let mut canvas = Canvas::column(
+        &title,
+        &format!("Against {} in the baseline{intervals}", base.estimates[0].text(metric)),
+    );
     let labels: Vec<String> = arms.iter().map(|row| row.arm.clone()).collect();
     let scale = Scale::Linear { low: low - margin, high: high + margin };
-    let rows = RowPanel::new(&mut canvas, &labels, 36.0, scale, &unit.axis("change from the base"));
+    let rows = RowPanel::new(&mut canvas, &labels, 36.0, scale, &unit.axis("change from the baseline"));
     rows.rule(&mut canvas.svg, 0.0, theme::AXIS);
     let mut table =
         DataTable::new(["arm".to_owned(), unit.axis("change"), "low".to_owned(), "high".to_owned()]);
@@ -88,7 +90,7 @@ pub(super) fn figure(outcome: &OutcomeTable) -> Option<Figure> {
     let see = match outcome.seeds.len() {
         0 | 1 => "With one seed, a small change may be noise.",
         _ => {
-            "Each arm is compared with the base seed by seed. Grey changes are not significant, and an arrowhead marks an interval \
+            "Each arm is compared with the baseline seed by seed. Grey changes are not significant, and an arrowhead marks an interval \
               that goes on."
         }
     };

@@ -51,7 +51,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     let shown = longest.min(usual.saturating_mul(2));
     let unit = TimeUnit::for_max(shown);
 
-    // The base by region, and every further run.
+    // The baseline by region, and every further run.
     let listed: Vec<&Curve> = by_region.iter().chain(by_run.iter().skip(1).flatten()).collect();
     let columns = listed.iter().flat_map(|curve| {
         [format!("{} included ({})", curve.name, unit.name), format!("{} final ({})", curve.name, unit.name)]
@@ -84,7 +84,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         }
     }
     let cut = if shown < longest { " The axis ends at twice the slowest 95th percentile." } else { "" };
-    let listed = if several { " The table also has the base by region." } else { "" };
+    let listed = if several { " The table also has the baseline by region." } else { "" };
     Some(Figure {
         name: "confirmation",
         title: "How long users wait".to_owned(),

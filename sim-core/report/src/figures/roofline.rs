@@ -34,7 +34,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
         return None;
     }
     let base = records.first()?;
-    // Ridges of the base: where execution per byte equals network time per byte.
+    // Ridges of the baseline: where execution per byte equals network time per byte.
     let machine = median_uplink_bps(base).map(|bps| 8e9 / bps);
     let network = median(dots.iter().filter(|d| d.arm == 0).filter_map(|d| d.network));
 
@@ -81,7 +81,7 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
     }
     if network.is_some() {
         legend.push(LegendItem::new(
-            "measured: the base's network to p95, median block",
+            "measured: the baseline's network to p95, median block",
             theme::resource_colour(Resource::Uplink),
             Swatch::Line("6 4"),
         ));
@@ -164,9 +164,9 @@ pub fn figure(records: &[RunRecord]) -> Option<Figure> {
             .to_owned(),
         how: "Horizontal axis: the time the median observed node needs to execute the block, over its bytes on the wire (the \
              table also has the reference core's). The machine's ridge is the time of one byte on the median node's uplink: a \
-             network that needs a single copy cannot beat it. The network's ridge is the median over the base's blocks of \
+             network that needs a single copy cannot beat it. The network's ridge is the median over the baseline's blocks of \
              (arrival at 95 % of the nodes - publication) / bytes: the execution per byte at which executing takes as long as \
-             propagation; it contains latency, so it moves left for larger blocks. Ridges and roofs are the base's. Both axes \
+             propagation; it contains latency, so it moves left for larger blocks. Ridges and roofs are the baseline's. Both axes \
              are logarithmic."
             .to_owned(),
         svg: canvas.finish(8.0, "Blocks by execution time per wire byte and achieved pace, with ridges."),

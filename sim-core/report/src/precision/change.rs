@@ -35,7 +35,7 @@ pub struct Difference {
 pub struct Pairs<'a> {
     /// The metric.
     pub metric: &'a Metric,
-    /// Its observations in the base.
+    /// Its observations in the baseline.
     pub before: &'a [Observation],
     /// Those in the arm.
     pub after: &'a [Observation],

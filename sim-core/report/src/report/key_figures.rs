@@ -1,4 +1,4 @@
-//! The table of key figures: a row per metric, a column per arm, changes against the base.
+//! The table of key figures: a row per metric, a column per arm, changes against the baseline.
 
 use crate::analysis::Analysis;
 use crate::measure::ArmSummary;
@@ -8,12 +8,12 @@ use sim_model::kernel::stats::relative_change;
 use sim_model::model::metrics::Better;
 use sim_model::records::format::{change, count, percent, render, signed_duration};
 
-/// Arms in addition to the base in one block of the table: more do not fit a printed page.
+/// Arms in addition to the baseline in one block of the table: more do not fit a printed page.
 const BESIDE: usize = 4;
 /// Widths of the first column and of each further one, % of the page.
 const WIDTHS: (f64, f64) = (28.0, 14.4);
 
-/// The table in HTML: in blocks below each other, each with the base, so that every arm is on the page. Rows without any
+/// The table in HTML: in blocks below each other, each with the baseline, so that every arm is on the page. Rows without any
 /// value in any arm are left out.
 pub fn table(analysis: &Analysis) -> String {
     render(markup(analysis))
@@ -28,7 +28,7 @@ pub(super) fn markup(analysis: &Analysis) -> Html {
     html! { @for arms in blocks { (block(analysis, arms)) } }
 }
 
-/// The base and some arms.
+/// The baseline and some arms.
 fn block(analysis: &Analysis, further: &[usize]) -> Html {
     let arms: Vec<&ArmSummary> = analysis
         .arms
@@ -69,7 +69,7 @@ fn block(analysis: &Analysis, further: &[usize]) -> Html {
                     }
                     @if !further.is_empty() {
                         tr {
-                            td { (of_chain("block by block: p95 minus the base's, median (quartiles)")) }
+                            td { (of_chain("block by block: p95 minus the baseline's, median (quartiles)")) }
                             td.none {}
                             @for &arm in further { td data-of=(analysis.arms[arm].name) { (paired(analysis, arm)) } }
                         }
@@ -86,7 +86,7 @@ fn block(analysis: &Analysis, further: &[usize]) -> Html {
     }
 }
 
-/// The paired difference between an arm and the base.
+/// The paired difference between an arm and the baseline.
 fn paired(analysis: &Analysis, arm: usize) -> Html {
     let Some(p) = analysis.comparisons.get(arm - 1).and_then(|comparison| comparison.paired.as_ref()) else {
         return html! { "no common block" };

@@ -186,7 +186,7 @@ fn contents(figures: &[&Figure], has_warnings: bool) -> Html {
     }
 }
 
-/// The bottleneck with its evidence, and the sentences about the base. The arms in words are folded away.
+/// The bottleneck with its evidence, and the sentences about the baseline. The arms in words are folded away.
 fn answer(analysis: &Analysis) -> Html {
     let Analysis { answer, table, .. } = analysis;
     html! {
@@ -206,7 +206,7 @@ fn answer(analysis: &Analysis) -> Html {
     }
 }
 
-/// The base's slots, if its chain has mechanisms of the preset `mainnet`.
+/// The baseline's slots, if its chain has mechanisms of the preset `mainnet`.
 fn slot_figures(records: &[RunRecord], analysis: &Analysis) -> Html {
     let figures = records
         .first()
@@ -214,7 +214,7 @@ fn slot_figures(records: &[RunRecord], analysis: &Analysis) -> Html {
         .map_or_else(Vec::new, |(run, summary)| super::slots::figures(run, summary));
     html! {
         @if !figures.is_empty() {
-            h2 id="slots" { "The slots of the base" }
+            h2 id="slots" { "The slots of the baseline" }
             div.scroll { table {
                 thead { tr { th { "figure" } th { "value" } th { "origin" } } }
                 tbody {

@@ -37,7 +37,7 @@ pub fn printed(analysis: &Analysis) -> Vec<String> {
 }
 
 /// [`told`] in two parts: the warnings, and the remarks that no reader has to check. An arm has one warning about undelivered blocks,
-/// one about few blocks only if the answer is a tail percentile, and one about extrapolation only if the base has none.
+/// one about few blocks only if the answer is a tail percentile, and one about extrapolation only if the baseline has none.
 pub fn with_remarks(analysis: &Analysis) -> [Vec<String>; 2] {
     let is_of_tail = analysis.table.main_metric().is_none_or(is_tail);
     let of_base = analysis.arms.first().map_or(&[][..], |base| &base.warnings);

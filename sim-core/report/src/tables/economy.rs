@@ -98,7 +98,7 @@ columns! {
         field blob_fee_wei, "wei", "price of blob gas";
         field blob_floor_wei, "wei", "reserve price of blob gas";
         field second_start, "-", "not tried, same, even start differs, concentrated start differs, or not converged";
-        field jump, "-", "distance from the branch of the base's equilibrium; above 0.1 it is another equilibrium; null: no base";
+        field jump, "-", "distance from the branch of the baseline's equilibrium; above 0.1 it is another equilibrium; null: no baseline";
         field backlog_s, "s", "backlog on the L1 or a based rollup in the solver's last run that their limits do not explain; null: none";
     }
     fn read_equilibrium(run) {

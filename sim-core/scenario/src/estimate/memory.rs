@@ -26,7 +26,7 @@ const STREAMED: f64 = 250.0;
 const RECENT_SLOTS: f64 = 72.0;
 /// What a streaming run keeps of a slot.
 const SLOT: f64 = 4_000.0;
-/// The fraction of a transaction's memory that an arm cannot share with the base's blocks.
+/// The fraction of a transaction's memory that an arm cannot share with the baseline's blocks.
 const UNSHARED: f64 = 0.4;
 /// A recorded block with its state and its results.
 const RECORDED: f64 = 3e6;

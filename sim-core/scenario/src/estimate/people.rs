@@ -33,7 +33,7 @@ const WAITING_NS: f64 = 300.0;
 /// A state with more entries is slower, by this fraction of the time multiplied by the logarithm of the size ratio.
 const SMALL_STATE: f64 = 50_000.0;
 const LARGE_STATE: f64 = 0.3;
-/// Share of blocks that an arm with the base's transactions executes itself.
+/// Share of blocks that an arm with the baseline's transactions executes itself.
 const EXECUTED_AGAIN: f64 = 0.15;
 /// An entry of the genesis state, ns on the reference machine.
 const ENTRY_NS: f64 = 1_500.0;

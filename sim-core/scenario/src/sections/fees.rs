@@ -30,7 +30,7 @@ pub(super) fn may_have_curve(model: &Model, index: usize) -> bool {
     follows_market && chain.consensus.executes() && chain.fee_market.eip1559().is_some()
 }
 
-/// The demand curve of a chain of an otherwise resolved model. It never depends on the base of an arm, so a change gives the same
+/// The demand curve of a chain of an otherwise resolved model. It never depends on the baseline of an arm, so a change gives the same
 /// fee by every route.
 pub(crate) fn demand_curve(
     context: &Context<'_>,

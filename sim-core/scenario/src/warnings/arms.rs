@@ -16,7 +16,7 @@ use sim_model::net::hosts::HostRule;
 /// The most arms that a warning names.
 const NAMED_MAX: usize = 3;
 
-/// The base or an arm, resolved.
+/// The baseline or an arm, resolved.
 pub struct ResolvedArm {
     /// Its model.
     pub model: Model,
@@ -26,7 +26,7 @@ pub struct ResolvedArm {
     pub warnings: Vec<Warning>,
 }
 
-/// The warnings of the base and its arms, each given once.
+/// The warnings of the baseline and its arms, each given once.
 pub fn of_all(base: &ResolvedArm, arms: &[ResolvedArm]) -> Vec<Warning> {
     let runs = || std::iter::once(base).chain(arms);
     // Two runs may give different reasons why one value has no effect.
@@ -41,9 +41,9 @@ pub fn of_all(base: &ResolvedArm, arms: &[ResolvedArm]) -> Vec<Warning> {
             continue;
         }
         seen.push(warning);
-        // Values remember where they were written, so an arm's equals the base's only if the arm leaves it alone.
+        // Values remember where they were written, so an arm's equals the baseline's only if the arm leaves it alone.
         let shares = |run: &ResolvedArm| run.tree.nearest(&warning.path) == first.tree.nearest(&warning.path);
-        // The base's value is also what an arm that changes this very key is compared with.
+        // The baseline's value is also what an arm that changes this very key is compared with.
         let group = warning.path.rsplit_once('.').map_or("", |(group, _)| group);
         let varies = |run: &ResolvedArm| {
             std::ptr::eq(first, base) && run.tree.nearest(group).span == base.tree.nearest(group).span
@@ -68,27 +68,27 @@ pub fn of_all(base: &ResolvedArm, arms: &[ResolvedArm]) -> Vec<Warning> {
 fn listed(with_base: bool, arms: &[&str]) -> String {
     let names: Vec<String> = arms.iter().take(NAMED_MAX).map(|name| format!("\"{name}\"")).collect();
     let arms = match arms.len() {
-        0 => return "the base".to_owned(),
+        0 => return "the baseline".to_owned(),
         1 => format!("the arm {}", names[0]),
         2..=NAMED_MAX => format!("the arms {}", names.join(", ")),
         all => format!("the arms {} and {} more", names.join(", "), all - NAMED_MAX),
     };
-    if with_base { format!("the base and {arms}") } else { arms }
+    if with_base { format!("the baseline and {arms}") } else { arms }
 }
 
 /// The warnings from comparing an arm with its base.
 pub fn of_pair(base: &Model, model: &Model, arm: &Arm, sources: &Sources) -> Vec<Warning> {
     let mut messages = Vec::new();
     if (Model { name: base.name.clone(), ..model.clone() }) == *base {
-        messages.push("this arm is the same as the base".into());
+        messages.push("this arm is the same as the baseline".into());
     }
     if model.seed != base.seed {
-        messages.push("this arm has another seed, so it is not paired with the base".into());
+        messages.push("this arm has another seed, so it is not paired with the baseline".into());
     }
     if model.has_appeals_of(base) == Some(true)
         && arm.changes.iter().any(|change| change.path.ends_with(".users"))
     {
-        messages.push("the venues are not today's, so the appeals stay fitted to the base's shares, and this arm's `users` are only where the solver starts".into());
+        messages.push("the venues are not today's, so the appeals stay fitted to the baseline's shares, and this arm's `users` are only where the solver starts".into());
     }
     if base.host.any(HostRule::differs) != model.host.any(HostRule::differs)
         && model.chains.iter().any(|chain| chain.consensus.executes())
@@ -112,7 +112,7 @@ pub fn of_pair(base: &Model, model: &Model, arm: &Arm, sources: &Sources) -> Vec
     for (what, before, after) in scales {
         if before != 1_000_000 && before != after {
             let (before, after) = (Factor(before), Factor(after));
-            let text = format!("{what} becomes {after}: an arm's factor replaces the base's {before}");
+            let text = format!("{what} becomes {after}: an arm's factor replaces the baseline's {before}");
             messages.push(WarningKind::Note.message(&text));
         }
     }

@@ -125,7 +125,7 @@ impl<'a> Points<'a> {
         }
     }
 
-    /// The arms of a run or the sides of a comparison, each with its model. The first is the base.
+    /// The arms of a run or the sides of a comparison, each with its model. The first is the baseline.
     pub fn of_arms(source: String, arms: &'a [ArmRuns], models: &[Model], main: Metric) -> Self {
         let mut keys: Vec<(String, Vec<String>)> = Vec::new();
         for (arm, model) in models.iter().enumerate().skip(1) {

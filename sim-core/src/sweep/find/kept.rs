@@ -160,7 +160,7 @@ pub(super) fn of<'a>(
             match scenario_text(question, &Model { name: "base".to_owned(), ..model }, &head, &path) {
                 _ if is_fitted => {
                     place.unwritten =
-                        Some("its appeals are fitted to the base; run the limit with `--vs`".to_owned())
+                        Some("its appeals are fitted to the baseline; run the limit with `--vs`".to_owned())
                 }
                 Ok(text) => {
                     write_whole(&path, text.as_bytes())?;

@@ -106,7 +106,7 @@ pub struct Question {
     pub until: Vec<Condition>,
     /// The axes along which the limit is searched.
     pub along: Vec<SweepAxis>,
-    /// The base scenario and its arms.
+    /// The baseline scenario and its arms.
     pub arms: Vec<Arm>,
     /// Runs per value.
     pub replications: u32,

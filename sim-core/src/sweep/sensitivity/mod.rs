@@ -1,7 +1,7 @@
 //! Sensitivity and uncertainty analysis of a scenario's metric.
 //!
 //! ```text
-//! scenario --variations--> models --runs, seeds shared--> differences from the base --figures--> page
+//! scenario --variations--> models --runs, seeds shared--> differences from the baseline --figures--> page
 //! ```
 //!
 //! **Captures** the effect on a metric of a 10 % change in each controllable parameter, alone and, for physical ones, in pairs;
@@ -79,7 +79,7 @@ pub struct SensitivityQuestion {
 }
 
 impl SensitivityQuestion {
-    /// Parses a question about the base of a scenario file or a built-in scenario.
+    /// Parses a question about the baseline of a scenario file or a built-in scenario.
     ///
     /// # Errors
     /// Any problem in the question or the scenario, with its location.
@@ -158,11 +158,11 @@ impl SensitivityQuestion {
 pub struct Effect {
     /// Position of the variation.
     pub variation: usize,
-    /// The metric's difference from the base; `None` if a run had no value.
+    /// The metric's difference from the baseline; `None` if a run had no value.
     pub change: Option<Bounds>,
     /// Why it had none.
     pub missing: Option<Missing>,
-    /// The resource that dominates the delay of most blocks. It differs from the base's only if its lead is significant.
+    /// The resource that dominates the delay of most blocks. It differs from the baseline's only if its lead is significant.
     pub binds: Option<Resource>,
 }
 
@@ -345,7 +345,7 @@ fn with_its_seeds(
     })
 }
 
-/// `numbers` holds the runs of the base, then of each variation, then of each pair.
+/// `numbers` holds the runs of the baseline, then of each variation, then of each pair.
 fn evaluate(
     question: &SensitivityQuestion,
     pairs: &[([usize; 2], Model)],

@@ -38,7 +38,7 @@ impl SensitivityQuestion {
     }
 }
 
-/// An unsigned amount of the metric: in points for a share, otherwise relative to the base unless that is zero.
+/// An unsigned amount of the metric: in points for a share, otherwise relative to the baseline unless that is zero.
 fn amount(question: &SensitivityQuestion, base: f64, value: f64) -> String {
     let (value, part) = (value.abs(), (value / base).abs());
     let metric = &question.metric;
@@ -65,7 +65,7 @@ fn difference(question: &SensitivityQuestion, base: f64, bounds: &Bounds) -> Str
     if [bounds.mean, low, high].into_iter().all(|end| signed(question, base, end) == "0") {
         return "no effect".to_owned();
     }
-    // The base is uncertain too, so the ends of a difference are no shares of it.
+    // The baseline is uncertain too, so the ends of a difference are no shares of it.
     let (mean, [low, high]) =
         (signed(question, base, bounds.mean), [low, high].map(|end| signed(question, 0.0, end)));
     let chance = if bounds.excludes_zero() { "" } else { ", not significant" };
@@ -163,7 +163,7 @@ fn sorted<'a>(effects: impl Iterator<Item = &'a Effect>) -> Vec<&'a Effect> {
     sorted
 }
 
-/// The effects of one kind of variation, a row each, around the base.
+/// The effects of one kind of variation, a row each, around the baseline.
 fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: VariationKind) -> SweepFigure {
     let of_kind = sensitivity.effects.iter().filter(|effect| question.of(effect).kind == kind);
     let rows = if kind == VariationKind::Lever { sorted(of_kind) } else { of_kind.collect() };
@@ -181,7 +181,8 @@ fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: Vari
              different largest part of the delay than the first row, that finding depends on the parameter.",
         ),
     };
-    let mut canvas = Canvas::column(&title, "Difference from the base, mean with 95 % confidence intervals");
+    let mut canvas =
+        Canvas::column(&title, "Difference from the baseline, mean with 95 % confidence intervals");
     let (clear, grey) = (theme::series_colour(1), theme::AXIS);
     canvas.legend(&[
         LegendItem::new("clear", clear, Swatch::Dot),
@@ -204,7 +205,7 @@ fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: Vari
         "difference",
         "low",
         "high",
-        "share of the base",
+        "share of the baseline",
         "bottleneck",
         "why so far",
     ]);
@@ -213,7 +214,7 @@ fn tornado(question: &SensitivityQuestion, sensitivity: &Sensitivity, kind: Vari
     };
     let base = sensitivity.base;
     table.push(vec![
-        DataCell::Text("none: the base's own value".to_owned()),
+        DataCell::Text("none: the baseline's own value".to_owned()),
         DataCell::Num(base.mean),
         DataCell::maybe(base.low()),
         DataCell::maybe(base.high()),

@@ -29,7 +29,7 @@ pub fn run_text(text: &str, set: &[&str]) -> RunRecord {
     simulation.finish()
 }
 
-/// The summary of a scenario's base.
+/// The summary of a scenario's baseline.
 pub fn summary_of(text: &str, set: &[&str]) -> ArmSummary {
     summarise(&run_text(text, set))
 }

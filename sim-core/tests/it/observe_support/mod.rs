@@ -50,7 +50,7 @@ impl Default for Shape {
     }
 }
 
-/// The base and three arms, as in the quick start.
+/// The baseline and three arms, as in the quick start.
 pub fn arms() -> Vec<RunRecord> {
     let base = Shape::default();
     vec![

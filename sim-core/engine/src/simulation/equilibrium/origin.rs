@@ -1,4 +1,4 @@
-//! A model that changes a base: it keeps the base's fitted appeals, continues from its equilibrium, and may jump to another.
+//! A model that changes a base: it keeps the baseline's fitted appeals, continues from its equilibrium, and may jump to another.
 //!
 //! Without appeals, the given shares are the start of a history, so the changed model begins there too and only the jump is measured.
 
@@ -40,7 +40,7 @@ pub(super) fn shared(
     solve().inspect(|main| held.iter_mut().for_each(|held| **held = Some(main.clone())))
 }
 
-/// The equilibrium of the base, if there is one.
+/// The equilibrium of the baseline, if there is one.
 pub(super) fn solved(search: &mut Search<'_>) -> Result<Option<Main>, SetupError> {
     let Some(base) = search.model.origin() else { return Ok(None) };
     let entry = entry(&base);

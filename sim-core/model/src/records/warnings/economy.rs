@@ -76,7 +76,7 @@ pub(super) fn messages(record: &RunRecord, model: &Model) -> impl Iterator<Item 
     let loss =
         is_last_at_a_loss.then_some("The only open venue loses money. It stays open because it is the last.");
     let jump = record.rollups.equilibria.iter().any(|solved| solved.jump > Some(DISTINCT)).then_some(
-        "The economy has jumped to another equilibrium than its base's, so the difference between them depends on history and is not the \
+        "The economy has jumped to another equilibrium than its baseline's, so the difference between them depends on history and is not the \
          effect of the change alone.",
     );
     let is_steady = model.interventions.is_empty() && !model.has_burst();

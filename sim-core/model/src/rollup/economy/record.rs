@@ -169,7 +169,7 @@ pub struct EquilibriumRecord {
     pub blob_floor_wei: f64,
     /// What a second start led to.
     pub second_start: SecondStart,
-    /// For a run that changes a base: how far its equilibrium is from the branch of the base's, in the measure of the residual.
+    /// For a run that changes a base: how far its equilibrium is from the branch of the baseline's, in the measure of the residual.
     pub jump: Option<f64>,
     /// A backlog on the L1 or a based rollup in the solver's last run that their limits do not explain, s.
     pub backlog_s: Option<f64>,

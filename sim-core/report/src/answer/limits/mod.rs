@@ -85,7 +85,7 @@ pub fn find(runs: &[Run<'_>]) -> Vec<Binding> {
 
 /// The name of a run in a sentence.
 fn named(arm: &str) -> String {
-    if arm == "base" { "the base".to_owned() } else { format!("`{arm}`") }
+    if arm == "base" { "the baseline".to_owned() } else { format!("`{arm}`") }
 }
 
 impl Binding {
@@ -126,7 +126,9 @@ mod tests {
         let expected =
             "Limit reached: 97 % of the blocks left somebody out (`rollups.0.gas_limit`, 40 Mgas).";
         assert_eq!(binding_in(&["base"]).sentence(1), expected);
-        assert!(binding_in(&["base", "x"]).sentence(5).starts_with("Limit reached in the base and `x`: "));
+        assert!(
+            binding_in(&["base", "x"]).sentence(5).starts_with("Limit reached in the baseline and `x`: ")
+        );
         assert!(
             binding_in(&["a", "c"])
                 .sentence(3)
