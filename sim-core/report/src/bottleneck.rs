@@ -167,5 +167,9 @@ pub fn depends_on_capacity(metric: &Metric) -> bool {
     }
     let is_of_users = matches!(metric.needs, Needs::Users | Needs::Burst);
     let is_of_votes = [metrics::HEAD_VOTES_SHARE, metrics::PARTICIPATION_SHARE].contains(&metric);
-    metric.scope == MetricScope::Fleet || metric.better != Better::Less && !is_of_votes || is_of_users
+    let is_fee = metric.unit == Unit::Gwei;
+    metric.scope == MetricScope::Fleet
+        || metric.better != Better::Less && !is_of_votes
+        || is_of_users
+        || is_fee
 }

@@ -73,10 +73,14 @@ fn large_blocks_that_are_sent_directly_cost_events_between_all_their_copies() {
         "nodes.count=200",
         "network.topology=FullMesh",
         "network.gossip=Direct",
-        r#"consensus.payload="1 MB""#,
     ];
-    let model = model_of("broadcast", &set);
-    assert_close(cost(&model).events, run(&model).0);
+    let large = r#"consensus.payload="1 MB""#;
+    // On fast links, the copies hardly compete.
+    let fast = [r#"consensus.payload="128 KiB""#, "network.bandwidth=200x"];
+    for case in [&[large][..], &[large, "network.connections.transport=Tcp"], &fast] {
+        let model = model_of("broadcast", &[&set[..], case].concat());
+        assert_close(cost(&model).events, run(&model).0);
+    }
 }
 
 #[test]

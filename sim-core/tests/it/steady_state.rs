@@ -313,10 +313,10 @@ fn a_backlog_behind_full_blocks_lengthens_only_the_searches_that_depend_on_it() 
         answer.notes.iter().any(|note| matches!(note, Note::Lengthened(_, Doubt::Drift)))
     };
     let of_blocks = "verified_p95 <= 1 s";
-    assert_eq!(
-        [is_lengthened(&[of_blocks]), is_lengthened(&[of_blocks, "tx_per_second >= 1 tx/s"])],
-        [false, true]
-    );
+    assert!(!is_lengthened(&[of_blocks]));
+    for of_demand in ["tx_per_second >= 1 tx/s", "base_fee_mean_gwei <= 1000 gwei"] {
+        assert!(is_lengthened(&[of_blocks, of_demand]), "{of_demand}");
+    }
 }
 
 /// A block holds 166 transfers. The spike leaves some 600 pending, and 60 arrive in each slot after it.

@@ -25,10 +25,12 @@ pub(super) fn events(model: &Model, chain: &ChainModel) -> f64 {
     let block_bytes = contents::largest_block(model, chain).wire_bytes;
     let of_block = match model.network.gossip_of_contents(&chain.consensus) {
         // The copies of a large block share one uplink, and each that ends makes the others faster. Fitted to `builder-blocks`
-        // for TCP, and to a broadcast of 1 MB otherwise.
+        // for a chain over TCP, and otherwise to broadcasts of 128 KiB and 1 MB at 50 Mbit/s to 10 Gbit/s.
         GossipPlan::Direct if is_shared(model, block_bytes) => {
             let is_tcp = model.network.transport.is_some_and(|transport| transport.stack.is_tcp());
-            of_copy(block_bytes, others) + if is_tcp { others / 2.0 } else { others }
+            let changes = if is_tcp && chain.consensus.executes() { others / 2.0 } else { others };
+            let contended = mean_by_load(model, block_bytes, others, |load| (load * load).min(1.0));
+            of_copy(block_bytes, others) + contended * changes
         }
         _ if !chain.consensus.executes() => 0.0,
         GossipPlan::Direct => of_copy(block_bytes, others),
@@ -59,12 +61,17 @@ fn sharings(model: &Model, bytes: f64, peers: f64) -> f64 {
         return 1.0;
     }
     let most = 1.0 + PER_DOUBLING_MAX * math::ln(bytes / Stack::Tcp.initial_bytes()) / math::ln(2.0);
+    mean_by_load(model, bytes, peers, |load| load.clamp(1.0, most))
+}
+
+/// The mean over the nodes of a function of their load: the rate that the copies for `peers` could use, relative to the uplink.
+fn mean_by_load(model: &Model, bytes: f64, peers: f64, of_load: impl Fn(f64) -> f64) -> f64 {
     // The last window holds half of the message, and takes a round trip.
     let wanted_bps = peers * 8e9 * (bytes / 2.0) / (2.0 * views::mean_latency_ns(model)).max(1.0);
     let scale = model.network.bandwidth_scale_ppm as f64 / 1e6;
     let classes =
         || model.nodes.hardware.iter().map(|(class, share)| (class.up_bps as f64 * scale, *share as f64));
-    classes().map(|(up_bps, share)| share * (wanted_bps / up_bps).clamp(1.0, most)).sum::<f64>()
+    classes().map(|(up_bps, share)| share * of_load(wanted_bps / up_bps)).sum::<f64>()
         / classes().map(|(_, share)| share).sum::<f64>().max(1.0)
 }
 
