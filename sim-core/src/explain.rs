@@ -194,6 +194,7 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
     // A nested choice does not describe the outer one.
     let description = text(variant.filter(|_| !variants(target).is_empty()).unwrap_or(node), "description");
     let meaning = if description.is_empty() { text(target, "description") } else { description };
+    let meaning = with_default_of_group(schema, path, &meaning).unwrap_or(meaning);
     let choices = choices(schema, target);
     let mut fields: Vec<(String, String)> = fields(schema, node)
         .into_iter()
@@ -214,6 +215,21 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
     let is_group = target.get("properties").is_some();
     let default = IN_EFFECT.find(path).filter(|_| !is_group).map(Node::to_ron);
     Some(Explanation { path: path.to_owned(), meaning, form, default, choices, fields })
+}
+
+/// The demand on rollups has the fields of `Users`, but its own defaults for some. Only its description gives them.
+fn with_default_of_group(schema: &Value, path: &str, meaning: &str) -> Option<String> {
+    let (group, field) = path.rsplit_once('.')?;
+    let is_demand =
+        group.ends_with(".demand") && (group.starts_with("economy.") || group.starts_with("rollups."));
+    let is_own = ["rate", "accounts", "instances", "mix", "max_fee"].contains(&field)
+        || path == "economy.demand.trade";
+    if !is_demand || !is_own {
+        return None;
+    }
+    let of_group = at(schema, group)?.meaning;
+    let (own, defaults) = (meaning.split_once("Default:")?.0, of_group.split_once("Default:")?.1);
+    Some(format!("{own}Default: as in `{group}`, which has{defaults}"))
 }
 
 /// The choices that have a field, as a remark after its description; empty in a group.

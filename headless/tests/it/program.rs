@@ -450,6 +450,7 @@ fn explain_tells_unit_default_and_choices() {
 fn explain_prints_the_file_of_a_preset() {
     let file = include_str!("../../../sim-core/data/presets/mainnet.ron");
     assert_eq!(fine(&["explain", "preset", "mainnet"]), file);
+    assert!(fine(&["explain", "preset", "op-like"]).starts_with("OP Mainnet"));
     assert!(refused(&["explain", "preset", "solana"]).contains("solana-alpenglow"));
 }
 

@@ -3,7 +3,7 @@
 use super::analysis::Analysis;
 use super::answer::facts::{capital, list};
 use super::bottleneck::{Bottleneck, NONE, UNRESOLVED};
-use super::metrics::Metric;
+use super::metrics::{Metric, Missing};
 use super::outcome::{ArmRow, Estimate, OutcomeTable, TROUBLE, TROUBLES};
 use super::seeds::Resolution;
 use sim_model::model::metrics::Better;
@@ -76,7 +76,9 @@ fn sentence(table: &OutcomeTable, bottleneck: &Bottleneck, comment: &str) -> Opt
         (false, true) => String::new(),
     };
     let but = other_failure(table, &asked).unwrap_or_default();
-    Some(capital(&format!("{opening}the {} {result}{but}.", metric.label())))
+    let is_too_short = table.arms.iter().all(|row| row.estimates[0].missing == Some(Missing::Censored));
+    let advice = if is_too_short { " The run ends too soon, so raise `run.blocks`." } else { "" };
+    Some(capital(&format!("{opening}the {} {result}{but}.{advice}", metric.label())))
 }
 
 /// A clause on another kind of failure that is frequent where the one that was asked about is rare, because "0 %" alone reads as a
@@ -318,6 +320,7 @@ mod tests {
             said([-1.0, 70.0, 50.0]),
             "has no value (censored) in the baseline, but is 50.0 ms with \"b\"."
         );
+        assert!(said([-1.0; 3]).contains("`run.blocks`"));
         assert!(
             said([100.0, 160.0, 50.0])
                 .contains("+60 %, to 160 ms with \"a\", whereas \"b\" gives -50 % (one")

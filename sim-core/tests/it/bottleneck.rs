@@ -198,7 +198,7 @@ fn a_bottleneck_is_one_resource_a_pair_or_none() {
     let both = bottleneck_if(|[bytes, _, cpu]| Some(100.0 * bytes.max(cpu)));
     assert_eq!((both.name().as_str(), both.needs_both), ("bandwidth and execution", true));
     assert_eq!(bottleneck_if(|[_, hops, _]| Some(100.0 + hops)).name(), "none");
-    assert_eq!(bottleneck_if(|_| None).name(), "none");
+    assert_eq!(bottleneck_if(|_| None).name(), "unresolved");
 }
 
 #[test]

@@ -251,6 +251,17 @@ fn a_field_of_a_choice_names_that_choice() {
 }
 
 #[test]
+fn the_demand_on_rollups_is_explained_with_its_own_defaults() {
+    let rates = |key: &str| {
+        let meaning = explain(key).unwrap().meaning;
+        ["20 tx/s", " 10 tx/s", "100 tx/s"].map(|rate| meaning.contains(rate))
+    };
+    assert_eq!(rates("workload.rate"), [true, false, false]);
+    assert_eq!(rates("rollups.0.demand.rate"), [false, true, false]);
+    assert_eq!(rates("economy.demand.rate"), [false, false, true]);
+}
+
+#[test]
 fn every_field_is_explained() {
     for key in keys() {
         let explanation = explain(&key).unwrap_or_else(|e| panic!("{e}"));

@@ -182,6 +182,15 @@ fn a_backlog_on_a_rollup_is_a_drift() {
     assert_eq!([grows(&["rollups.0.demand.rate=7 tx/s"]), grows(&[])], [false, true]);
 }
 
+/// The target is 50 tx/s. At 75 tx/s, the base fee rises by 0.5 / 250 in each block, and by 6 % in the measured minute.
+#[test]
+fn a_slowly_rising_base_fee_on_a_rollup_is_a_drift() {
+    let text = r#"(version: 2, base: "ideal-ethereum", run: (blocks: 5, warm_up: 1), nodes: (count: 24), workload: Empty,
+        rollups: [Fleet(preset: "op-like", gas_limit: "4.2 Mgas", da_footprint: 0, proof: Off,
+            demand: (rate: "75 tx/s", mix: { "transfer": 1 }))])"#;
+    assert_eq!([drifts(text, &["rollups.0.demand.rate=50 tx/s"]), drifts(text, &[])], [false, true]);
+}
+
 /// A blob holds 1,400 transfers, so one in each slot carries 117 tx/s.
 #[test]
 fn a_backlog_of_batches_is_a_drift() {

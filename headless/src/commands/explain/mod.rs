@@ -5,6 +5,7 @@ mod search;
 use crate::failure::Failure;
 use sim_core::explain;
 use sim_model::model::metrics::Better;
+use sim_model::rollup::presets as rollup_presets;
 use sim_report::metrics::{self, Metric};
 use sim_report::tables::scan::Table;
 use sim_scenario::presets;
@@ -19,13 +20,7 @@ pub fn explain(key: Option<&str>, out: &mut dyn Write) -> Result<(), Failure> {
             explain_table(table, out)?
         }
         Some("keys") => explain::keys().iter().try_for_each(|key| writeln!(out, "{key}"))?,
-        Some(words) if let Some(name) = words.strip_prefix("preset ") => {
-            let preset = presets::named(name).ok_or_else(|| {
-                let names: Vec<_> = presets::all().map(|preset| preset.name).collect();
-                Failure::BadInput(format!("no preset is called `{name}`; there are: {}", names.join(", ")))
-            })?;
-            write!(out, "{}", preset.text)?
-        }
+        Some(words) if let Some(name) = words.strip_prefix("preset ") => explain_preset(name, out)?,
         Some(key) => {
             let (field, metric) = (explain::explain(key), metrics::find(key.trim()));
             match field {
@@ -65,6 +60,24 @@ fn overview(out: &mut dyn Write) -> std::io::Result<()> {
          `lightcone explain keys` lists all keys, and `lightcone explain metrics` all metrics.\n\
          `lightcone explain preset mainnet` prints a preset's values with their sources."
     )
+}
+
+fn explain_preset(name: &str, out: &mut dyn Write) -> Result<(), Failure> {
+    let designs = rollup_presets::all();
+    if let Some(preset) = presets::named(name) {
+        Ok(write!(out, "{}", preset.text)?)
+    } else if let Some(design) = designs.iter().find(|design| design.name == name) {
+        Ok(writeln!(
+            out,
+            "{}\n\n`lightcone check --resolved FILE` prints every value of a scenario that uses it.",
+            design.source
+        )?)
+    } else {
+        let names =
+            presets::all().map(|preset| preset.name).chain(designs.iter().map(|design| design.name.as_str()));
+        let names = Vec::from_iter(names).join(", ");
+        Err(Failure::BadInput(format!("no preset is called `{name}`; there are: {names}")))
+    }
 }
 
 fn explain_metric(metric: &Metric, out: &mut dyn Write) -> std::io::Result<()> {

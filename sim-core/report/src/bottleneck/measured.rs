@@ -3,7 +3,7 @@
 use super::effects::{ProbeEffect, Standing, effects, is_unbounded, standing};
 use super::work::Work;
 use super::{Bottleneck, COMPARABLE, FAR, NEAR, NONE, Probe, UNRESOLVED};
-use crate::metrics::{Metric, MetricScope};
+use crate::metrics::{Metric, MetricScope, Missing};
 use crate::outcome::{Values, rollup_bottleneck};
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::rollup::economy::forecast::RollupBottleneck;
@@ -32,6 +32,8 @@ impl Bottleneck {
         let otherwise = match bottleneck.open_effect {
             Some(_) => UNRESOLVED,
             None if is_throttled && !probes.is_empty() => RollupBottleneck::Posting.name(),
+            // Runs that end too soon cannot show that nothing helps.
+            None if base.iter().all(|run| run.get(metric).missing() == Some(Missing::Censored)) => UNRESOLVED,
             None => NONE,
         };
         bottleneck.needs_both = named.first().is_some_and(|first| ranked[*first].levers.len() == 2);

@@ -13,6 +13,8 @@ use sim_model::workload::params::WorkloadPlan;
 
 /// A chain's base fee drifts only if it rises by this factor.
 const FEE_FACTOR: f64 = 2.0;
+/// A rollup's base fee may need minutes to double, so a steady rise by this factor counts too. Its blocks are then above their target.
+const ROLLUP_FEE_FACTOR: f64 = 1.03;
 /// The utilisation from which a machine or a link counts as never idle, parts per million.
 const SATURATED_PPM: u64 = 990_000;
 /// A sequencer that is this busy, and gets this multiple of what it executes, does not keep up.
@@ -281,7 +283,8 @@ pub(super) fn of_rollups(record: &RunRecord) -> Vec<Finding> {
     let has_backlog = findings.iter().any(|finding| finding.queue == Some(Queue::Sequencer));
     findings.extend(Quantity::time("the median wait on rollups", waits.series(0.5)).drift(|_| !has_backlog));
     let fees = Quantity { name: "the base fee on rollups", series: fees.series(0.5), text: price };
-    findings.extend(fees.drift(|_| true));
+    let is_rising = fees.series.rises_steadily(ROLLUP_FEE_FACTOR);
+    findings.extend(fees.drift(|_| true).or_else(|| is_rising.then(|| fees.finding(true))));
     findings
 }
 

@@ -210,6 +210,13 @@ impl Series {
             .then(|| [points[0].value, points[points.len() - 1].value])
     }
 
+    /// Whether it rises by at least this factor, and more steadily than a random walk would.
+    pub(super) fn rises_steadily(&self, factor: f64) -> bool {
+        self.0.len() >= PARTS_MIN
+            && self.ends().is_some_and(|[first, last]| last >= factor * first)
+            && self.trend().is_some_and(|(_, chance)| chance < SIGNIFICANCE)
+    }
+
     /// The mean change per nanosecond, and the probability that a random walk would keep its direction so steadily. The steps of
     /// a queue are nearly independent, whereas its values are not, so a line through them would often seem significant.
     fn trend(&self) -> Option<(f64, f64)> {
