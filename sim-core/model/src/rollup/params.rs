@@ -231,8 +231,8 @@ pub struct BatcherPlan {
     #[key(max_blob_fee_p90: Factor, range = "1..=1000")]
     #[cost(None)]
     pub max_blob_fee_p90_ppm: u64,
-    /// Tip per gas at first: median over rollups.
-    // It is log-normal, with a p90 of twice the median.
+    /// A batch's first tip per gas on the L1. It is the median over rollups and seeds, and the p90 is twice as high. Default: "1 gwei", the
+    /// least tip for blobs that the batchers of the OP Stack and of Arbitrum pay by default.
     #[key(tip: Price, range = "1 wei..=1 eth")]
     pub tip_wei: u64,
     /// Interval at which the tip doubles until the batch is included.
