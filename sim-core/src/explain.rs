@@ -194,7 +194,6 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
     // A nested choice does not describe the outer one.
     let description = text(variant.filter(|_| !variants(target).is_empty()).unwrap_or(node), "description");
     let meaning = if description.is_empty() { text(target, "description") } else { description };
-    let meaning = with_default_of_group(schema, path, &meaning).unwrap_or(meaning);
     let choices = choices(schema, target);
     let mut fields: Vec<(String, String)> = fields(schema, node)
         .into_iter()
@@ -218,7 +217,7 @@ fn at(schema: &Value, path: &str) -> Option<Explanation> {
 }
 
 /// The demand on rollups has the fields of `Users`, but its own defaults for some. Only its description gives them.
-fn with_default_of_group(schema: &Value, path: &str, meaning: &str) -> Option<String> {
+fn with_default_of_group(path: &str, meaning: &str) -> Option<String> {
     let (group, field) = path.rsplit_once('.')?;
     let is_demand =
         group.ends_with(".demand") && (group.starts_with("economy.") || group.starts_with("rollups."));
@@ -227,7 +226,7 @@ fn with_default_of_group(schema: &Value, path: &str, meaning: &str) -> Option<St
     if !is_demand || !is_own {
         return None;
     }
-    let of_group = at(schema, group)?.meaning;
+    let of_group = explain(group).ok()?.meaning;
     let (own, defaults) = (meaning.split_once("Default:")?.0, of_group.split_once("Default:")?.1);
     Some(format!("{own}Default: as in `{group}`, which has{defaults}"))
 }
@@ -395,7 +394,8 @@ static IN_EFFECT: LazyLock<Node> = LazyLock::new(|| {
 impl fmt::Display for Explanation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}\n", self.path)?;
-        wrap(f, "  ", &self.meaning)?;
+        let own = with_default_of_group(&self.path, &self.meaning);
+        wrap(f, "  ", own.as_ref().unwrap_or(&self.meaning))?;
         writeln!(f)?;
         wrap(f, "  Form: ", &self.form)?;
         match &self.default {

@@ -253,7 +253,7 @@ fn a_field_of_a_choice_names_that_choice() {
 #[test]
 fn the_demand_on_rollups_is_explained_with_its_own_defaults() {
     let rates = |key: &str| {
-        let meaning = explain(key).unwrap().meaning;
+        let meaning = Vec::from_iter(explain(key).unwrap().to_string().split_whitespace()).join(" ");
         ["20 tx/s", " 10 tx/s", "100 tx/s"].map(|rate| meaning.contains(rate))
     };
     assert_eq!(rates("workload.rate"), [true, false, false]);
