@@ -293,8 +293,9 @@ class Run(_Folder):
         """The table of the answer as a data frame, with a row for each arm and metric, the scenario's metric first.
 
         `mean` is over all `seeds`, and `low` and `high` are the ends of its 95 % confidence interval. `difference` is
-        the paired difference from the baseline in the metric's unit, and `change` is the same as a share of the baseline's
-        mean. Their intervals are in the columns that end in `_low` and `_high`. `missing` says why there is no mean.
+        the paired difference from the baseline in the metric's unit, and `change` is the same as a share of the
+        baseline's mean. Their intervals are in the columns that end in `_low` and `_high`. `missing` says why there is
+        no mean.
         """
         table = self.summary.get("table")
         if table is None:
