@@ -595,6 +595,10 @@ impl Writer<'_> {
             "rollups",
             format!(r#"[Fleet(preset: "{preset}", count: 2, proof: Off, fork: {fork}, batch: (max_delay: "{delay_ms} ms", {in_flight}))]"#),
         );
+        // The demand of these presets raises the base fee of small blocks to thousands of gwei, and blobs cost a sixteenth of that.
+        if case.has_any(&["on monad", "on aptos"]) {
+            self.set("rollups.0.batch.max_blob_fee", r#""1000000 gwei""#);
+        }
         let options: &[(&str, &str)] = match case.feature_of("flashblocks") {
             "" => &[],
             "flashblocks" => &[("flashblock", r#""500 ms""#)],

@@ -132,8 +132,12 @@ fn in_stages<E>(
     levers.extend_from_slice(&minor);
     let pairs = (0..levers.len()).flat_map(|b| (0..b).map(move |a| (a, b)));
     let pairs: Vec<Vec<Lever>> = pairs.map(|(a, b)| vec![levers[a], levers[b]]).collect();
-    if helps(&stage(vec![levers.clone()], FAR.0)?)
+    let of_all = stage(vec![levers.clone()], FAR.0)?;
+    // An improvement can do harm, as when it lets a slow node's blocks count. It then hides the gains of the others.
+    let is_hidden = of_major.iter().chain(&of_all).any(|effect| effect.gain <= -NEAR.1);
+    if (helps(&of_all) || is_hidden)
         && !helps(&stage(alone(&minor), NEAR.0)?)
+        && helps(&of_all)
         && !helps(&stage(alone(&levers), FAR.0)?)
         && levers.len() > 2
     {

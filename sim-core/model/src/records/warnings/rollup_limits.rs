@@ -155,7 +155,7 @@ pub(super) fn lost_batches(record: &RunRecord) -> impl Iterator<Item = String> {
         (lost > built / 4 + u64::from(fleet_model.count)).then(|| {
             format!(
                 "On `{}`, {lost} of {built} batches had no effect: they were not in a canonical block, or were built before the proposer \
-                 had executed the previous batch. Check `rollups.{index}.sequencing.lead`.",
+                 had executed the previous batch. Check `rollups.{index}.sequencing.lead` and `batch.max_blob_fee`.",
                 fleet.name
             )
         })
