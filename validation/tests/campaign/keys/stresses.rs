@@ -61,6 +61,17 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"economy.demand.rate="10 tx/s""#,
         ],
     ),
+    // A rollup's blocks are so small that the bytes of a few transactions fill them.
+    (
+        "rollups.0.da_footprint",
+        &[
+            "interventions=[]",
+            r#"rollups.0.gas_limit="2 Mgas""#,
+            r#"rollups.0.demand.rate="20 tx/s""#,
+            r#"economy.demand.rate="20 tx/s""#,
+            "run.blocks=4",
+        ],
+    ),
     // Nodes pause often, and have something to execute.
     (
         "host.",
