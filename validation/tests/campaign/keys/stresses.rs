@@ -66,6 +66,7 @@ const STRESSES: &[(&str, &[&str])] = &[
         "rollups.0.da_footprint",
         &[
             "interventions=[]",
+            "rollups.0.fees=Eip1559()",
             r#"rollups.0.gas_limit="2 Mgas""#,
             r#"rollups.0.demand.rate="20 tx/s""#,
             r#"economy.demand.rate="20 tx/s""#,
