@@ -36,7 +36,7 @@ pub(super) struct AccountCell {
     pub(super) stamp: u32,
     /// The last committed transaction that cleared the storage.
     pub(super) voided: Option<u32>,
-    pub(super) entries: SmallVec<[AccountEntry; 1]>,
+    pub(super) entries: SmallVec<AccountEntry, 1>,
     /// The state with all entries folded in, if it is known, they only change balances and nonces, and none is an estimate. Most
     /// readers of an account with many entries see this.
     pub(super) tip: Option<AccountRead>,
@@ -54,7 +54,7 @@ pub(super) struct SlotCell {
     pub(super) key: SlotKey,
     pub(super) pre: Option<U256>,
     pub(super) committed: Option<SlotValue>,
-    pub(super) entries: SmallVec<[SlotEntry; 1]>,
+    pub(super) entries: SmallVec<SlotEntry, 1>,
     pub(super) readers: u32,
 }
 
@@ -197,7 +197,7 @@ impl AccountCell {
 
 impl SlotCell {
     pub(super) const fn new(key: SlotKey) -> Self {
-        Self { key, pre: None, committed: None, entries: SmallVec::new_const(), readers: 0 }
+        Self { key, pre: None, committed: None, entries: SmallVec::new(), readers: 0 }
     }
 
     /// What the transaction at `index` sees, and the highest estimate in it. The value is `None` if it is the pre-state's and has

@@ -306,7 +306,11 @@ pub(crate) fn described(chain: &ChainModel) -> String {
     if !chain.consensus.executes() {
         return protocol;
     }
-    let (limit, base_fee) = (frontier::shown_gas_limit(chain), Price(chain.first_base_fee_wei()));
+    let limit = frontier::shown_gas_limit(chain);
+    let base_fee = match chain.first_base_fee_wei() {
+        wei @ 1_000_000..1_000_000_000 => format!("{} gwei", wei as f64 / 1e9),
+        wei => Price(wei).to_string(),
+    };
     let limits = chain.block_limits();
     let size = Size(limits.size_bytes);
     let count = limits.transactions.map(|most| format!(", {}", plural(most, "transaction")));

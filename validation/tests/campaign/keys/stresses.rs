@@ -61,12 +61,16 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"economy.demand.rate="10 tx/s""#,
         ],
     ),
-    // A rollup's blocks are so small that the bytes of a few transactions fill them.
+    // A rollup's blocks are so small that the bytes of a few transactions fill them. Such an overload may have no equilibrium.
     (
         "rollups.0.da_footprint",
         &[
             "interventions=[]",
+            "economy.equilibrium=Off",
             "rollups.0.fees=Eip1559()",
+            "rollups.0.fees=Eip1559()",
+            r#"rollups.0.demand.mix={"transfer": 1}"#,
+            r#"economy.demand.mix={"transfer": 1}"#,
             r#"rollups.0.gas_limit="2 Mgas""#,
             r#"rollups.0.demand.rate="20 tx/s""#,
             r#"economy.demand.rate="20 tx/s""#,
