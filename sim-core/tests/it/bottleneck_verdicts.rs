@@ -266,7 +266,20 @@ fn the_resource_that_moves_a_limit_is_its_bottleneck_although_the_metric_has_a_f
             precision_ppm: 50_000,
             ..Asked::default()
         };
-        assert_eq!(answer_to(bsc, &asked).limit.expect("a limit").bottleneck_name(), "bandwidth");
+        // TCP stalls in about one run of ten, and these runs set the limit. The few seeds of the default cannot show their cause.
+        let by_default = answer_to(bsc, &asked).limit.expect("a limit").bottleneck_name();
+        assert!(["bandwidth", UNRESOLVED].contains(&by_default.as_str()), "{by_default}");
+        let with_more_seeds = Asked { replications: Some(20), ..asked.clone() };
+        assert_eq!(answer_to(bsc, &with_more_seeds).limit.expect("a limit").bottleneck_name(), "bandwidth");
+
+        // Faster hosts also bring the interval to its floor, so only the shifts of the limit tell them from bandwidth.
+        let set = vec!["network.connections.transport=None".to_owned()];
+        let without_stalls = Asked { changes: Changes { set, ..Changes::default() }, ..asked };
+        let limit = answer_to(bsc, &without_stalls).limit.expect("a limit");
+        assert_eq!(limit.bottleneck_name(), "bandwidth");
+        // An uplink of 1 Gbit/s carries 20 copies of 2,500 tx/s. Blocks vary in size, so some are late a little below that rate.
+        let tx_per_s = limit.ends().0 / 1e3;
+        assert!((2_250.0..2_500.0).contains(&tx_per_s), "{tx_per_s}");
     }
 }
 

@@ -12,6 +12,8 @@ use sim_report::metrics::Value;
 
 /// A resource that moves a limit by this share is its bottleneck if no probe names another.
 const MOVES: f64 = 0.02;
+/// A limit that moves by this share is nearly proportional to the resource, which leaves little to a further one.
+const PROPORTIONAL: f64 = COMPARABLE * (Push::FACTOR - 1.0);
 
 /// Whether probes leave a choice to the gains. A metric that is mostly a fixed time hides its bottleneck from them.
 pub(super) fn are_needed(bottleneck: &Bottleneck) -> bool {
@@ -28,15 +30,16 @@ pub(super) fn settle(bottleneck: &mut Bottleneck, gains: [Option<f64>; 3]) {
     let gain = |cost: Cost| costs.into_iter().zip(gains).find(|(other, _)| *other == cost)?.1;
     // Gains have no intervals, so they settle what is unresolved only if one is far ahead.
     let lead = if bottleneck.open_effect.is_some() { 4.0 } else { 1.0 };
-    let is_leading = |cost: &Cost| {
-        let mut others = costs.into_iter().filter(|other| other != cost).filter_map(gain);
-        gain(*cost).is_some_and(|best| best >= MOVES && others.all(|other| best >= lead * other))
-    };
     let probes = bottleneck.effects.iter().map(|effect| (&effect.resources[..], effect.gain));
     let is_contested = bottleneck.open_effect.is_some() && has_rival(probes);
+    let least = if is_contested { PROPORTIONAL } else { MOVES };
+    let is_leading = |cost: &Cost| {
+        let mut others = costs.into_iter().filter(|other| other != cost).filter_map(gain);
+        gain(*cost).is_some_and(|best| best >= least && others.all(|other| best >= lead * other))
+    };
     let leader = match bottleneck.costs()[..] {
         [first, second] => gain(second).zip(gain(first)).is_some_and(|(a, b)| a > b).then_some(second),
-        [] if bottleneck.kind().is_none() && !is_contested => costs.into_iter().find(is_leading),
+        [] if bottleneck.kind().is_none() => costs.into_iter().find(is_leading),
         _ => None,
     };
     if let Some(cost) = leader {
