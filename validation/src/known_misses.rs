@@ -106,10 +106,13 @@ const QUICK: &[Pin] = &[
     ("reality-proposals", "Rlnc, 1 MB without CPU time: p95", 0.7833),
     ("reality-proposals", "Rlnc, 2.5 MB on the devnet: median", 2.977),
     ("fast-chains", "solana-alpenglow: finality of an empty block", 102.0),
-    ("reality-mainnet-columns", "3 blobs: first to last column", 20.01),
+    ("reality-mainnet-columns", "3 blobs: first to last column", 27.84),
     ("reality-mainnet-columns", "20 blobs against one: all columns", 133.2),
-    ("mainnet-slots", "predicted: arrival before 2.0 s, wrong head", 0.5058),
-    ("mainnet-blobs", "predicted: traffic of a supernode, 14 blobs", 19.56),
+    ("mainnet-slots", "predicted: arrival before 2.0 s, wrong head", 0.5291),
+    // It holds at the full effort; the quick one has only a few such blocks.
+    ("mainnet-slots", "fitted: arrival later, wrong head", 8.116),
+    ("mainnet-blobs", "predicted: columns that a supernode receives, 21 blobs", 32.42),
+    ("mainnet-blobs", "predicted: traffic of a supernode, 14 blobs", 20.8),
     ("mainnet-finality", "predicted: a rollup's transaction, median", 18.69),
     ("attestation-bundles", "two thirds in aggregates after 8 s, median", 563.5),
     ("workload-mainnet", "revm43-memory-2026: AccessList, 16 cores", 3.184),
@@ -143,8 +146,8 @@ const QUICK: &[Pin] = &[
     ("bitcoin-compact-blocks", "nine tenths", 27.23),
     ("bitcoin-measured", "2012, 87 kB: half", 2.496),
     ("bitcoin-measured", "2012, 87 kB: nine tenths", 4.958),
-    ("mainnet-slots", "predicted: from arrival to head, median", 160.7),
-    ("mainnet-late-blocks", "fitted: published from 3.4 s, wrong head", 13.04),
+    ("mainnet-slots", "predicted: from arrival to head, median", 176.6),
+    ("mainnet-late-blocks", "fitted: published from 3.4 s, wrong head", 9.373),
 ];
 
 /// The known misses at an effort.

@@ -136,7 +136,8 @@ fn late_blocks(effort: Effort) -> Result<Finding> {
 
 fn slot_kinds(effort: Effort) -> Result<Finding> {
     const EPOCH: u32 = 4;
-    let (nodes, slots, seeds) = effort.pick((48, 64, 1), (200, 128, 6));
+    // Only about five of 64 blocks are local.
+    let (nodes, slots, seeds) = effort.pick((48, 64, 4), (200, 128, 6));
     let records = runs(nodes, slots, seeds, &[&format!("chain.epochs.slots={EPOCH}")])?;
     let sample = |blocks: usize| format!("{blocks} blocks on {nodes} nodes, in epochs of {EPOCH} slots");
     let mut rows = Vec::new();

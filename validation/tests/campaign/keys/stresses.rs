@@ -380,6 +380,18 @@ const STRESSES: &[(&str, &[&str])] = &[
         "rollups.0.batch.max_blobs",
         &["interventions=[]", "rollups.0.count=1", r#"rollups.0.demand.rate="2000 tx/s""#, "run.blocks=2"],
     ),
+    // The same for one of many small venues.
+    (
+        "rollups.0.batch.max_blobs",
+        &[
+            "interventions=[]",
+            r#"economy.classes=[(rate: "600 tx/s", mix: {"transfer": 1}, policy: Home, home: "busy")]"#,
+            "economy.demand.accounts=5000",
+            r#"rollups.0.name="busy""#,
+            r#"rollups.0.batch.max_delay="20 s""#,
+            "run.blocks=4",
+        ],
+    ),
     ("chain.blobs.max_per_transaction", LARGE_BATCHES),
     // The blob fee is above its minimum.
     ("chain.blobs.update_fraction", &["interventions=[]", "chain.blobs.excess=30"]),
