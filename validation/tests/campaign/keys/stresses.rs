@@ -68,7 +68,6 @@ const STRESSES: &[(&str, &[&str])] = &[
             "interventions=[]",
             "economy.equilibrium=Off",
             "rollups.0.fees=Eip1559()",
-            "rollups.0.fees=Eip1559()",
             r#"rollups.0.demand.mix={"transfer": 1}"#,
             r#"economy.demand.mix={"transfer": 1}"#,
             r#"rollups.0.gas_limit="2 Mgas""#,
