@@ -206,3 +206,18 @@ fn an_economy_refuses_the_keys_of_the_other() {
     let error = load(2, &own(""), &["rollups.0.market.volatility=1"]).expect_err("an old name");
     assert!(error.to_string().contains("rollups.0.economy.market.volatility"), "{error}");
 }
+
+#[test]
+fn users_reach_an_l1_as_those_of_its_preset_do_even_if_its_workload_is_empty() {
+    for workload in ["", "workload: Empty,"] {
+        for delivery in ["", "delivery: Gossip"] {
+            let text = format!(
+                r#"(version: 2, base: "aptos", nodes: (count: 8), {workload} rollups: [Fleet()],
+                economy: (demand: (rate: "2 tx/s", {delivery}), l1: (users: "30 %")))"#
+            );
+            let model = crate::common::uniform::parse(&text, &[]).expect("a scenario").base;
+            let users = model.chains[0].workload.users().expect("the economy's users");
+            assert_eq!(users.bundle_ns, 50_000_000, "{workload} {delivery}");
+        }
+    }
+}

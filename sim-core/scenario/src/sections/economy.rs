@@ -287,7 +287,8 @@ pub(crate) fn prepare_l1(
             "leave it out; users who stay on the L1 are a class with `home: \"main\"` and `policy: Home`",
         ));
     }
-    if let Some(WorkloadSpec::Users(preset)) = main.workload.replace(WorkloadSpec::Users(Box::default())) {
+    main.workload = Some(WorkloadSpec::Users(Box::default()));
+    if let Some(WorkloadSpec::Users(preset)) = context.in_preset("workload") {
         let demand = spec.demand.get_or_insert_default();
         (demand.keys.delivery, demand.keys.bundle) =
             (demand.keys.delivery.take().or(preset.keys.delivery), demand.keys.bundle.or(preset.keys.bundle));

@@ -179,11 +179,13 @@ pub(crate) fn follow_chain(context: &Context<'_>, model: &mut Model, index: usiz
         return;
     }
     let is_venue = index == 0 && model.economy.as_ref().is_some_and(|economy| economy.l1.is_some());
+    let sections = match is_venue {
+        true => [context.sources.in_preset("workload"), context.tree.find("economy.demand")],
+        false => [context.tree.find("workload"), None],
+    };
     let is_given = |key: &str| {
-        let sections = std::iter::once("workload").chain(is_venue.then_some("economy.demand"));
-        sections
-            .filter_map(|section| context.tree.find(section)?.get(key))
-            .any(|node| !matches!(node.value, TreeValue::Null))
+        let mut values = sections.iter().flatten().filter_map(|section| section.get(key));
+        values.any(|node| !matches!(node.value, TreeValue::Null))
     };
     let chain = &mut model.chains[index];
     let WorkloadPlan::Users(users) = &mut chain.workload else { return };
