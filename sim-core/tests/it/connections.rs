@@ -19,6 +19,17 @@ fn stack(base: &str, sections: &str) -> Option<Stack> {
 }
 
 #[test]
+fn the_blobs_of_a_preset_do_not_hide_that_a_broadcast_has_only_datagrams() {
+    let warned = |consensus: &str| {
+        let network = "network: (gossip: Coded(), sharing_tolerance: 0.1, topology: FullMesh)";
+        let warnings = scenario(2, "mainnet", &format!("nodes: (count: 7), {network}, {consensus}")).warnings;
+        ["network.sharing_tolerance", "network.topology"]
+            .map(|key| warnings.iter().any(|warning| warning.path == key))
+    };
+    assert_eq!([warned("consensus: Broadcast()"), warned("")], [[true; 2], [false; 2]]);
+}
+
+#[test]
 fn only_datagrams_go_without_congestion_control() {
     for preset in presets::all() {
         let expected = match preset.name {

@@ -274,6 +274,35 @@ fn a_step_that_makes_no_sense_is_refused_at_its_key() {
     }
 }
 
+#[test]
+fn a_machine_whose_execution_is_stated_draws_a_warning_unless_its_speed_counts() {
+    const BUILDERS: [&str; 3] =
+        [SLOTS, "execution.algorithm=BlockStm", "chain.builders=(count: 1, builder: (cores: 2, speed: 2))"];
+    const HOSTS: [&str; 3] = [SLOTS, "host=(machine_p90: 2)", "rollups=[Fleet(count: 1)]"];
+    let on_reference = r#"(at: InsteadOfExecution, time: "432 ms", on: ReferenceCores)"#;
+    let cases: [(&str, &[&str], &[&str], &[&str]); 7] = [
+        (STATED, &BUILDERS, &[], &["chain.builders.builder.cores", "chain.builders.builder.speed"]),
+        (on_reference, &BUILDERS, &[], &["chain.builders.builder.cores"]),
+        (r#"(time: "432 ms")"#, &BUILDERS, &[], &[]),
+        (STATED, &HOSTS, &[], &["host.machine_p90"]),
+        (STATED, &HOSTS, &["rollups.0.derivers=1"], &[]),
+        (STATED, &HOSTS, &["rollups.0.sequencing=Based()"], &[]),
+        (
+            on_reference,
+            &HOSTS,
+            &["rollups.0.follower.speed=2", r#"rollups.0.steps=[(at: InsteadOfExecution, time: "1 ms")]"#],
+            &["rollups.0.follower.speed"],
+        ),
+    ];
+    for (steps, set, further, expected) in cases {
+        let warnings = parse(steps, &[set, further].concat()).expect("a scenario").warnings;
+        let is_of_cpu = |path: &&str| ["cores", "speed", "machine_p90"].iter().any(|end| path.ends_with(end));
+        let warned: Vec<&str> =
+            warnings.iter().map(|warning| warning.path.as_str()).filter(is_of_cpu).collect();
+        assert_eq!(warned, expected, "{steps} {further:?}");
+    }
+}
+
 /// Do blocks of 2 MB every 25 s, verified in 432 ms, keep Zcash's stale rate below 5 % (ZIP 218)?
 const ZCASH: &str = r#"(
   version: 2, base: "ideal-ethereum", answer: "stale_share", run: (blocks: 2000, warm_up: 6), host: None,

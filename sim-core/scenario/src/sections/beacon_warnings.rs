@@ -2,6 +2,7 @@
 
 use super::execution::Executor;
 use super::rollups::machines;
+use super::steps;
 use crate::resolve::Context;
 use crate::warnings::{CheckedChain, if_minor, if_written};
 use sim_model::chain::blob::{BlobPlan, COLUMNS, Sampling};
@@ -28,6 +29,8 @@ pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
             }
         } else if chain.epochs().is_none() && !executor.uses_cores(model) {
             if_minor(context, &format!("{path}.cores"), "Serial uses one core");
+        } else if chain.epochs().is_none() {
+            steps::warn_of_machines(context, "chain.steps", &chain.path.steps, path);
         }
     }
     let Some(beacon) = chain.beacon.as_ref() else { return };

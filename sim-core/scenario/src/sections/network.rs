@@ -395,8 +395,9 @@ pub(crate) fn warnings(context: &Context<'_>, model: &Model) {
 fn bypassed(context: &Context<'_>, model: &Model) {
     let network = &model.network;
     let skips_neighbours = network.skips_neighbours();
-    // Subnets and blobpools use the neighbours whatever the protocol.
-    let is_plain = |chain: &ChainModel| chain.blobs.is_none() && chain.epochs().is_none();
+    // Subnets and blobpools use the neighbours whatever the protocol. `Broadcast` sends none of the blobs that its preset may have.
+    let is_plain =
+        |chain: &ChainModel| broadcasts(chain) || chain.blobs.is_none() && chain.epochs().is_none();
     if skips_neighbours && model.chains.iter().all(is_plain) {
         if_written(context, "network.topology", "`Direct` and `Coded` send to any node, not to neighbours");
     }

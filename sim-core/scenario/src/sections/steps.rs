@@ -77,15 +77,30 @@ pub(crate) fn resolve(
             context.warn(&format!("{KEY}.{position}.{name}"), message);
         }
     }
+    let follows_hosts = follow_machines(&steps) || model.chains.len() > 1;
+    let mut keys = Vec::new();
     // Rollups inherit the keys of execution.
     if model.rollups.is_empty() {
-        let varies = steps.iter().any(|step| step.on == StepResource::ReferenceCores);
-        let of_hosts = ["host.execution_p90", "host.machine_p90"]
-            .into_iter()
-            .filter(|_| !varies && model.chains.len() == 1);
-        warn_of_replaced(context, KEY, &steps, OF_EXECUTION.into_iter().chain(of_hosts).map(str::to_owned));
+        keys.extend(OF_EXECUTION);
+        keys.extend((!follows_hosts).then_some("host.execution_p90"));
     }
+    // Sequencers and followers have exactly the speed of their hardware.
+    if !follows_hosts && model.rollups.iter().all(|fleet| !fleet.is_based() && fleet.derivers == 0) {
+        keys.push("host.machine_p90");
+    }
+    warn_of_replaced(context, KEY, &steps, keys.into_iter().map(str::to_owned));
     Ok(steps)
+}
+
+/// Whether the time of some step follows the speed of the machine that takes it.
+fn follow_machines(steps: &[Step]) -> bool {
+    steps.iter().any(|step| step.on == StepResource::ReferenceCores)
+}
+
+/// Warns of the CPU of the dedicated `machines` if a step at `path` replaces their execution.
+pub(super) fn warn_of_machines(context: &Context<'_>, path: &str, steps: &[Step], machines: &str) {
+    let keys = std::iter::once("cores").chain((!follow_machines(steps)).then_some("speed"));
+    warn_of_replaced(context, path, steps, keys.map(|key| format!("{machines}.{key}")));
 }
 
 /// Gives the fleets their steps.
@@ -110,6 +125,9 @@ pub(crate) fn resolve_of_fleets(
             &steps,
             OF_EXECUTION.iter().map(|key| format!("rollups.{index}.{key}")),
         );
+        for role in ["sequencer", "follower"] {
+            warn_of_machines(context, &path, &steps, &format!("rollups.{index}.{role}"));
+        }
         model.rollups[index].steps = steps;
     }
     if !model.rollups.is_empty()
