@@ -188,6 +188,15 @@ const STRESSES: &[(&str, &[&str])] = &[
             r#"rollups.0.demand=(rate: "20 tx/s", accounts: 2, mix: { "compute": 1 })"#,
         ],
     ),
+    // A swap touches more accounts than its recipient, unlike a transfer.
+    (
+        "chain.fee_market.key",
+        &[
+            "interventions=[]",
+            r#"chain.gas_limit="30 Mgas""#,
+            r#"workload=Users(rate: "20 tx/s", accounts: 50, mix: { "swap": 1 }, max_fee: "4000 gwei")"#,
+        ],
+    ),
     // Blocks are on time, and few validators confirm them.
     (
         "chain.epochs.",
