@@ -102,7 +102,7 @@ impl SweepPoint {
 
 /// The stop rule for a point's replications.
 #[derive(Clone, Debug, PartialEq)]
-#[expect(clippy::large_enum_variant, reason = "a sweep has only one")]
+#[cfg_attr(target_pointer_width = "64", expect(clippy::large_enum_variant, reason = "a sweep has only one"))]
 pub enum Replications {
     /// A fixed number of replications.
     Fixed(u32),
