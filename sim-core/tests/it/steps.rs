@@ -249,6 +249,17 @@ fn a_step_that_takes_most_of_a_metric_is_the_bottleneck() {
 }
 
 #[test]
+fn a_stated_execution_is_not_the_bottleneck_of_blocks_that_wait_for_the_disk() {
+    let named = |write: &str| {
+        let set = [SLOTS, "run.blocks=8", "execution.disk.backlog=1", write];
+        let (model, summary) = (parse(STATED, &set).expect("a scenario").base, summarise(&run(STATED, &set)));
+        Bottleneck::estimated(sim_report::metrics::VERIFIED_P50_MS, &model, &summary).name()
+    };
+    assert_eq!(named("execution.disk.write=1 Gbit/s"), "chain.steps.0");
+    assert_eq!(named("execution.disk.write=400 kbit/s"), "execution");
+}
+
+#[test]
 fn a_step_that_makes_no_sense_is_refused_at_its_key() {
     let rollups: &[&str] = &[SLOTS, "rollups=[Fleet(count: 1)]"];
     let cases: [(&str, &[&str], &str); 14] = [

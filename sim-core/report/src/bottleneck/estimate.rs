@@ -370,6 +370,12 @@ fn leading_step(metric: &Metric, model: &Model, base: &ArmSummary) -> Option<Lev
     let time_ns = |part: Part| mean_ns(base, &[part]);
     let parts = [Part::Build, Part::Execution, Part::Host, Part::ForwardCheck, Part::Steps].into_iter();
     let part = metric.cause().or_else(|| parts.max_by(|a, b| time_ns(*a).total_cmp(&time_ns(*b))))?;
+    // Proposers and other nodes may wait for the writes of earlier blocks, which no step shortens.
+    let writing_ms = metrics::stage(ExecutionStage::Writing, MetricScope::Chain).read(base).number();
+    let is_of_writes = 1e6 * writing_ms.unwrap_or(0.0) > mean_ns(base, &[Part::Execution, Part::Steps]);
+    if is_of_writes && metric.cause().is_none() && 2.0 * time_ns(Part::CpuWait) > time_ns(part) {
+        return None;
+    }
     let is_in_part = |place: StepPlace| match place {
         // Without the step, building would take about as long as execution.
         StepPlace::Building => part == Part::Build && time_ns(part) > 2.0 * time_ns(Part::Execution),
