@@ -87,6 +87,17 @@ fn signed_calls_with_nonces_succeed_while_earlier_ones_are_pending() {
 }
 
 #[test]
+fn the_users_beside_a_burst_have_their_keys() {
+    let burst = r#"mix: { "erc20": 1, "application": 1 }, burst: (app: "erc20/0", from: "12 s", until: "24 s", factor: 3)"#;
+    for place in ["L1", "op-like", "venue"] {
+        let text =
+            calling(place, &generator("byState")).replace("accounts: 10", &format!("accounts: 100, {burst}"));
+        let call = &run(&text).applications[0].calls[0];
+        assert!(call.count > 20 && call.reverted == 0, "{place}: {call:?}");
+    }
+}
+
+#[test]
 fn a_generator_finds_returned_ids_and_sets_its_own_gas_limit() {
     let calls = format!(
         r#"{}, (to: "handler", call: "amend", generator: true, pending: false)"#,

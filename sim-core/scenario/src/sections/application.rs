@@ -159,6 +159,10 @@ pub(super) fn resolve(
     site: Site,
 ) -> Result<ApplicationPlan, ScenarioError> {
     context.between(&format!("{section}.accounts"), users.accounts.into(), (2, ACCOUNTS_MAX), thousands)?;
+    if let Some(burst) = &users.burst {
+        let room = (ACCOUNTS_MAX - u64::from(users.accounts)).max(1);
+        context.between(&format!("{section}.burst.accounts"), burst.accounts.into(), (1, room), thousands)?;
+    }
     let mut resolver =
         Resolver { context, section: format!("{section}.application"), known: BTreeMap::new() };
     for (key, length) in

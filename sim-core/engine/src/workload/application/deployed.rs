@@ -74,7 +74,9 @@ impl Deployed {
     /// Deploys an application. The result is cached, because every arm is checked and then run with it.
     pub fn of(plan: &ApplicationPlan, users: &UsersPlan, site: Site) -> Result<Arc<Self>, ApplicationError> {
         static CACHE: Mutex<Vec<Arc<Deployed>>> = Mutex::new(Vec::new());
-        let inputs = (plan.clone(), users.accounts, users.zipf_ppm, site);
+        // Each RPC node of a fleet keeps a part of its range for the burst, so an ordinary user can have any of these numbers.
+        let accounts = users.accounts + users.burst.as_ref().map_or(0, |burst| burst.accounts);
+        let inputs = (plan.clone(), accounts, users.zipf_ppm, site);
         let known = || CACHE.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(cached) = known().iter().find(|deployed| deployed.inputs == inputs) {
             return Ok(Arc::clone(cached));
