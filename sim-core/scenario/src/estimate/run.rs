@@ -97,9 +97,10 @@ pub fn totals<T: CostSource>(model: &Model, shared: bool, trials: &mut T) -> Res
     for chain in &model.chains {
         let rhythm = trials.rhythm(model, chain)?;
         idle = rhythm.idle;
-        let slots = f64::from(model.last_slot_of(chain)) + views::blocks_while_draining(model, chain);
+        let planned = f64::from(model.last_slot_of(chain)) + views::blocks_while_draining(model, chain);
+        let slots = planned * prolongation(model, chain);
         let (sending, beacon) =
-            (sending(model, chain, end_ns / 1e9 / slots), beacon::events(model, chain, degree(model)));
+            (sending(model, chain, end_ns / 1e9 / planned), beacon::events(model, chain, degree(model)));
         let saturated = SATURATED_EVENTS_PER_S * sending.mean_s;
         // Events of large messages, per node and slot.
         let mut large = beacon.all - beacon.small;
@@ -241,21 +242,40 @@ fn sending(model: &Model, chain: &ChainModel, available_s: f64) -> Sending {
     if model.network.transport.is_none() {
         return Sending::default();
     }
-    let copies = |gossip: &GossipPlan| match gossip.carrier() {
-        GossipPlan::Gossipsub(gossipsub) => degree(model).min(gossipsub.mesh.into()) - 1.0,
-        GossipPlan::Flood => degree(model) - 1.0,
-        // Most requests go to fast neighbours, which announce first.
-        GossipPlan::Announce(announce) if announce.compact.is_none() => 0.25,
-        _ => 0.0,
-    };
     let bytes: f64 =
-        parts::whole(model, chain).into_iter().map(|(gossip, bytes)| copies(gossip) * bytes).sum();
+        parts::whole(model, chain).into_iter().map(|(gossip, bytes)| copies(model, gossip) * bytes).sum();
     let classes = || model.nodes.hardware.iter().map(|(class, share)| (class.up_bps as f64, *share as f64));
     let slowest_bps = model.nodes.drawn_classes().map(|class| class.up_bps).min().unwrap_or(u64::MAX);
     let bits = 8.0 * bytes * 1e6 / model.network.bandwidth_scale_ppm as f64;
     let mean_s = classes().map(|(bps, share)| share * (bits / bps).min(available_s)).sum::<f64>()
         / classes().map(|(_, share)| share).sum::<f64>().max(1.0);
     Sending { mean_s, longest_s: bits / slowest_bps as f64 }
+}
+
+/// The copies of a message that a node forwards.
+fn copies(model: &Model, gossip: &GossipPlan) -> f64 {
+    match gossip.carrier() {
+        GossipPlan::Gossipsub(gossipsub) => degree(model).min(gossipsub.mesh.into()) - 1.0,
+        GossipPlan::Flood => degree(model) - 1.0,
+        // Most requests go to fast neighbours, which announce first.
+        GossipPlan::Announce(announce) if announce.compact.is_none() => 0.25,
+        _ => 0.0,
+    }
+}
+
+/// How many times its planned slots a chain has. If it follows the clock and overloads even the fastest uplink, the views of other
+/// chains last until their timeouts, and it goes on until those have ended.
+fn prolongation(model: &Model, chain: &ChainModel) -> f64 {
+    let copies = copies(model, model.network.gossip_of_contents(&chain.consensus));
+    let sending_ns =
+        8e9 * copies * contents::largest_block(model, chain).wire_bytes / views::fastest_up_bps(model);
+    if !chain.consensus.keeps_time() || sending_ns <= chain.consensus.interval_ns() as f64 {
+        return 1.0;
+    }
+    let slowdown = |other: &ChainModel| {
+        Some(other.consensus.votes_by_ns()? as f64 / views::interval_ns(model, other) as f64)
+    };
+    model.chains.iter().filter(|other| !other.consensus.keeps_time()).filter_map(slowdown).fold(1.0, f64::max)
 }
 
 /// Events of a part at a node.

@@ -27,8 +27,7 @@ pub fn interval_ns(model: &Model, chain: &ChainModel) -> u64 {
         return pace_ns;
     };
     let (delays_ns, copies) = route(model);
-    let up_bps = model.nodes.drawn_classes().map(|class| class.up_bps).max().unwrap_or(1) as f64
-        * (model.network.bandwidth_scale_ppm as f64 / 1e6);
+    let up_bps = fastest_up_bps(model);
     let gas_per_ns = GAS_PER_NS * chain.execution.speed_ppm as f64 / 1e6;
     let longer = |view_ns: u64, _| {
         let block = block_after(model, chain, view_ns as f64);
@@ -41,6 +40,11 @@ pub fn interval_ns(model: &Model, chain: &ChainModel) -> u64 {
         ((needed_ns / 1e6).round() as u64).saturating_mul(1_000_000).min(timeout_ns).max(pace_ns)
     };
     (0..ROUNDS).fold(pace_ns, longer)
+}
+
+pub(super) fn fastest_up_bps(model: &Model) -> f64 {
+    model.nodes.drawn_classes().map(|class| class.up_bps).max().unwrap_or(1) as f64
+        * (model.network.bandwidth_scale_ppm as f64 / 1e6)
 }
 
 /// The time of the steps that all nodes take for a block, ns. With deferred execution, only those on the cores set the pace.
