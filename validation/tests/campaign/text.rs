@@ -183,6 +183,7 @@ pub fn of(case: &Case) -> String {
     writer.mechanisms();
     writer.workload();
     writer.gas_demand();
+    writer.affordable_base_fee();
     writer.second_chain();
     writer.rollups();
     writer.limits_from_physics();
@@ -537,6 +538,20 @@ impl Writer<'_> {
     fn gas_demand(&mut self) {
         let gas_per_s = self.gas_limit() * 750 / self.case.slot_ms();
         self.set_if("gas demand", "chain.gas_demand", format!(r#""{gas_per_s} gas""#));
+    }
+
+    /// Beside rollups, the base fee rises as far as the case has less gas per second than its preset. On a fast preset, it would then
+    /// keep the L1's users out, and those of the rollups through the price of their data.
+    fn affordable_base_fee(&mut self) {
+        const GWEI: f64 = 1e9;
+        let (case, preset) = (self.case, &self.case.preset().1.chains[0]);
+        let rise = preset.gas_limit as f64
+            / case.preset_slot_ms() as f64
+            / (self.gas_limit() as f64 / case.slot_ms() as f64);
+        let is_too_high = rise * preset.initial_base_fee_wei as f64 > 1_000.0 * GWEI;
+        if is_too_high && case.has_any(&["sequenced rollups", "based rollups"]) && !case.has("gas demand") {
+            self.set("chain.base_fee", format!(r#""{:.0} wei""#, GWEI / rise));
+        }
     }
 
     /// The gas limit of the first chain.
