@@ -58,7 +58,9 @@ fn parse(arguments: impl Iterator<Item = OsString>) -> Result<Task, String> {
         match argument.to_string_lossy().as_ref() {
             "-h" | "--help" => return Ok(Task::Print(HELP.to_owned())),
             "-V" | "--version" => {
-                return Ok(Task::Print(concat!("gui ", env!("CARGO_PKG_VERSION"), "\n").to_owned()));
+                return Ok(Task::Print(
+                    concat!("lightcone-gui ", env!("CARGO_PKG_VERSION"), "\n").to_owned(),
+                ));
             }
             text if text.starts_with('-') => {
                 return Err(format!("unknown argument `{text}`; allowed: a scenario, --help, --version"));
