@@ -15,6 +15,22 @@ fn run(model: Model) -> RunRecord {
 }
 
 #[test]
+fn a_key_that_alone_turns_the_builders_on_is_not_said_to_have_no_effect() {
+    let is_denied = |consensus: &str, further: &str| {
+        let text = format!(
+            r#"(version: 2, base: "mainnet", nodes: (count: 24), consensus: {consensus}, chain: (builders: (executed: true, {further})))"#
+        );
+        let warnings = crate::common::uniform::parse(&text, &[]).expect("a scenario").warnings;
+        let warning = warnings.iter().find(|warning| warning.path == "chain.builders.executed");
+        warning.expect("a warning").kind == sim_scenario::WarningKind::NoEffect
+    };
+    assert_eq!(
+        [is_denied("Voting()", ""), is_denied("Voting()", "share: 0.5"), is_denied("Slots()", "")],
+        [false, true, true]
+    );
+}
+
+#[test]
 fn the_three_keys_of_version_1_become_one() {
     let rows = [
         (

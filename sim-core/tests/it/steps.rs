@@ -291,10 +291,13 @@ fn a_machine_whose_execution_is_stated_draws_a_warning_unless_its_speed_counts()
         [SLOTS, "execution.algorithm=BlockStm", "chain.builders=(count: 1, builder: (cores: 2, speed: 2))"];
     const HOSTS: [&str; 3] = [SLOTS, "host=(machine_p90: 2)", "rollups=[Fleet(count: 1)]"];
     let on_reference = r#"(at: InsteadOfExecution, time: "432 ms", on: ReferenceCores)"#;
-    let cases: [(&str, &[&str], &[&str], &[&str]); 7] = [
+    type Keys<'a> = &'a [&'a str];
+    let cases: [(&str, Keys<'_>, Keys<'_>, Keys<'_>); 9] = [
         (STATED, &BUILDERS, &[], &["chain.builders.builder.cores", "chain.builders.builder.speed"]),
         (on_reference, &BUILDERS, &[], &["chain.builders.builder.cores"]),
         (r#"(time: "432 ms")"#, &BUILDERS, &[], &[]),
+        (STATED, &[SLOTS, "execution.disk.iops=100"], &[], &["execution.disk.iops"]),
+        (STATED, &[SLOTS, "execution.disk.iops=100"], &["execution.root=Pipelined"], &[]),
         (STATED, &HOSTS, &[], &["host.machine_p90"]),
         (STATED, &HOSTS, &["rollups.0.derivers=1"], &[]),
         (STATED, &HOSTS, &["rollups.0.sequencing=Based()"], &[]),
@@ -307,9 +310,10 @@ fn a_machine_whose_execution_is_stated_draws_a_warning_unless_its_speed_counts()
     ];
     for (steps, set, further, expected) in cases {
         let warnings = parse(steps, &[set, further].concat()).expect("a scenario").warnings;
-        let is_of_cpu = |path: &&str| ["cores", "speed", "machine_p90"].iter().any(|end| path.ends_with(end));
+        let is_of_machine =
+            |path: &&str| ["cores", "speed", "machine_p90", "iops"].iter().any(|end| path.ends_with(end));
         let warned: Vec<&str> =
-            warnings.iter().map(|warning| warning.path.as_str()).filter(is_of_cpu).collect();
+            warnings.iter().map(|warning| warning.path.as_str()).filter(is_of_machine).collect();
         assert_eq!(warned, expected, "{steps} {further:?}");
     }
 }

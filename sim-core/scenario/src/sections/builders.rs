@@ -32,20 +32,20 @@ pub struct BuildersSpec {
     pub relay: Option<MachinesSpec>,
 }
 
-/// Why a chain has no use for the builders of its scenario.
+/// Why a chain has no use for the builders of its scenario, or would have none if they were not written.
 fn reason_to_yield(
     context: &Context<'_>,
     spec: &BuildersSpec,
     chain: &ChainModel,
     around: &Surroundings<'_>,
+    is_written: bool,
 ) -> Option<&'static str> {
     let (inherits, has_clock) =
-        (is_inherited(context, around, "builders"), chain.consensus.slots().is_some());
+        (!is_written || is_inherited(context, around, "builders"), chain.consensus.slots().is_some());
     let orders_batches = matches!(chain.workload, WorkloadPlan::Opaque(_))
         || chain.workload.has_users() && !is_inherited(context, around, "batches");
     // An ideal preset has data centres propose in place of relays, so it needs its builders only for payloads.
-    let is_ideal =
-        !has_written(context, KEY) && context.in_preset::<String>("chain.proposer_hardware").is_some();
+    let is_ideal = !is_written && context.in_preset::<String>("chain.proposer_hardware").is_some();
     if !chain.consensus.executes() {
         Some("`Broadcast` has no blocks")
     } else if orders_batches && (inherits || !has_clock) {
@@ -67,7 +67,7 @@ pub(super) fn resolve(
 ) -> Result<Option<BuildersPlan>, ScenarioError> {
     refuse_empty(context, "builders", "share: 0.925")?;
     let Some(spec) = &rules.builders else { return Ok(None) };
-    if let Some(why) = reason_to_yield(context, spec, chain, around) {
+    if let Some(why) = reason_to_yield(context, spec, chain, around, has_written(context, KEY)) {
         if_written(context, KEY, why);
         return Ok(None);
     }
@@ -84,7 +84,13 @@ pub(super) fn resolve(
     let slot_ns = longest_slot_ns(chain);
     let cutoff_ns = plan.cutoff_ns.unwrap_or(clock.attest_by_ns);
     context.between("chain.builders.cutoff", cutoff_ns, (0, slot_ns), duration)?;
-    report_idle_keys(context, spec, &plan, chain);
+    report_idle_keys(
+        context,
+        spec,
+        &plan,
+        chain,
+        reason_to_yield(context, spec, chain, around, false).is_some(),
+    );
 
     let (has_relays, takes_bids) = (plan.relays > 0, plan.relays == 0 && !has_payloads);
     // On a residential link, a publisher would need many seconds for a block's columns, and would decide every result.
@@ -116,9 +122,18 @@ fn longest_slot_ns(chain: &ChainModel) -> u64 {
     clock.slot_ns.max(clock.attest_by_ns)
 }
 
-fn report_idle_keys(context: &Context<'_>, spec: &BuildersSpec, plan: &BuildersPlan, chain: &ChainModel) {
-    let idle =
-        |keys: &[&str], why: &str| keys.iter().for_each(|key| if_written(context, &below(KEY, key), why));
+/// If the chain `needs_writing` to have builders, the only key that is written has the effect of turning them on.
+fn report_idle_keys(
+    context: &Context<'_>,
+    spec: &BuildersSpec,
+    plan: &BuildersPlan,
+    chain: &ChainModel,
+    needs_writing: bool,
+) {
+    let entries = context.tree.find(KEY).map_or(&[][..], Node::entries);
+    let written = entries.iter().filter(|entry| has_written(context, &below(KEY, &entry.key)));
+    let warn = if needs_writing && written.count() == 1 { if_minor } else { if_written };
+    let idle = |keys: &[&str], why: &str| keys.iter().for_each(|key| warn(context, &below(KEY, key), why));
     if chain.consensus.clock().payload.is_some() {
         let why = "under ePBS, builders publish their payloads themselves";
         idle(&["relay", "cutoff", "executed"], why);

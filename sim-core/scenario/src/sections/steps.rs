@@ -9,6 +9,7 @@ use crate::resolve::Context;
 use crate::warnings::{Message, WarningKind, if_minor, if_written};
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::consensus::steps::{Step, StepPlace, StepResource};
+use sim_model::execution::state_model::Root;
 use sim_model::gossip::params::{ForwardRule, GossipPlan};
 use sim_model::keys::group::{GroupBuilder, list, text};
 use sim_model::keys::tree::Node;
@@ -37,6 +38,12 @@ const OF_EXECUTION: [&str; 8] = [
     "execution.signature_time",
     "execution.wasm",
 ];
+
+/// Those keys and the ones of reads from the disk, unless a pipelined state root reads beside the stated execution.
+fn keys_of_execution(root: Option<Root>) -> impl Iterator<Item = &'static str> {
+    let of_reads = ["execution.disk.iops", "execution.disk.latency"];
+    OF_EXECUTION.into_iter().chain(of_reads.into_iter().filter(move |_| root != Some(Root::Pipelined)))
+}
 
 /// A time that some nodes spend on each block.
 #[derive(Clone, Debug, PartialEq, Keys)]
@@ -81,7 +88,7 @@ pub(crate) fn resolve(
     let mut keys = Vec::new();
     // Rollups inherit the keys of execution.
     if model.rollups.is_empty() {
-        keys.extend(OF_EXECUTION);
+        keys.extend(keys_of_execution(chain.state.root));
         keys.extend((!follows_hosts).then_some("host.execution_p90"));
     }
     // Sequencers and followers have exactly the speed of their hardware.
@@ -123,7 +130,7 @@ pub(crate) fn resolve_of_fleets(
             context,
             &path,
             &steps,
-            OF_EXECUTION.iter().map(|key| format!("rollups.{index}.{key}")),
+            keys_of_execution(fleet.state.root).map(|key| format!("rollups.{index}.{key}")),
         );
         for role in ["sequencer", "follower"] {
             warn_of_machines(context, &path, &steps, &format!("rollups.{index}.{role}"));
