@@ -4,6 +4,7 @@ use alloy_primitives::{Address, address, hex};
 use serde_json::{Value, json};
 use sim_core::{Changes, Library, RunRecord, Scenario, Simulation, analyse, contracts, folder};
 use sim_engine::simulation::export;
+use sim_engine::workload::application::Deployed;
 use sim_report::{figures, metrics};
 use sim_scenario::written;
 use std::fs;
@@ -95,6 +96,28 @@ fn the_users_beside_a_burst_have_their_keys() {
         let call = &run(&text).applications[0].calls[0];
         assert!(call.count > 20 && call.reverted == 0, "{place}: {call:?}");
     }
+}
+
+#[test]
+fn an_application_on_rollups_has_at_most_a_million_accounts_with_those_of_a_burst() {
+    let users = r#"accounts: 999000, mix: { "erc20": 1, "application": 1 },
+        burst: (app: "erc20/0", from: "12 s", until: "24 s", factor: 3, accounts: 1001)"#;
+    let text = calling("op-like", &generator("byState")).replace("accounts: 10", users);
+    let error = parse(&folder(), &text).unwrap_err();
+    assert!(error.contains("demand.burst.accounts") && error.contains("1 to 1,000"), "{error}");
+}
+
+#[test]
+fn a_burst_on_a_chain_leaves_the_application_as_it_is() {
+    let deployed = |burst: &str| {
+        let users = format!(r#"accounts: 100, mix: {{ "erc20": 1, "application": 1 }}, {burst}"#);
+        let text = calling("L1", &generator("byState")).replace("accounts: 10,", &users);
+        let model = parse(&folder(), &text).unwrap().base;
+        let chain = &model.chains[0];
+        Deployed::of(chain.application.as_ref().unwrap(), chain.workload.users().unwrap(), chain.site())
+            .unwrap()
+    };
+    assert!(deployed("") == deployed(r#"burst: (app: "erc20/0", from: "12 s", until: "24 s", factor: 3),"#));
 }
 
 #[test]

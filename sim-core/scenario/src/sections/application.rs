@@ -159,7 +159,7 @@ pub(super) fn resolve(
     site: Site,
 ) -> Result<ApplicationPlan, ScenarioError> {
     context.between(&format!("{section}.accounts"), users.accounts.into(), (2, ACCOUNTS_MAX), thousands)?;
-    if let Some(burst) = &users.burst {
+    if let Some(burst) = users.burst.as_ref().filter(|_| site.is_fleet) {
         let room = (ACCOUNTS_MAX - u64::from(users.accounts)).max(1);
         context.between(&format!("{section}.burst.accounts"), burst.accounts.into(), (1, room), thousands)?;
     }

@@ -75,7 +75,8 @@ impl Deployed {
     pub fn of(plan: &ApplicationPlan, users: &UsersPlan, site: Site) -> Result<Arc<Self>, ApplicationError> {
         static CACHE: Mutex<Vec<Arc<Deployed>>> = Mutex::new(Vec::new());
         // Each RPC node of a fleet keeps a part of its range for the burst, so an ordinary user can have any of these numbers.
-        let accounts = users.accounts + users.burst.as_ref().map_or(0, |burst| burst.accounts);
+        let accounts =
+            users.accounts + users.burst.as_ref().filter(|_| site.is_fleet).map_or(0, |burst| burst.accounts);
         let inputs = (plan.clone(), accounts, users.zipf_ppm, site);
         let known = || CACHE.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(cached) = known().iter().find(|deployed| deployed.inputs == inputs) {
