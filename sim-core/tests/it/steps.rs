@@ -292,12 +292,16 @@ fn a_machine_whose_execution_is_stated_draws_a_warning_unless_its_speed_counts()
     const HOSTS: [&str; 3] = [SLOTS, "host=(machine_p90: 2)", "rollups=[Fleet(count: 1)]"];
     let on_reference = r#"(at: InsteadOfExecution, time: "432 ms", on: ReferenceCores)"#;
     type Keys<'a> = &'a [&'a str];
-    let cases: [(&str, Keys<'_>, Keys<'_>, Keys<'_>); 9] = [
+    let cases: [(&str, Keys<'_>, Keys<'_>, Keys<'_>); 13] = [
         (STATED, &BUILDERS, &[], &["chain.builders.builder.cores", "chain.builders.builder.speed"]),
         (on_reference, &BUILDERS, &[], &["chain.builders.builder.cores"]),
         (r#"(time: "432 ms")"#, &BUILDERS, &[], &[]),
         (STATED, &[SLOTS, "execution.disk.iops=100"], &[], &["execution.disk.iops"]),
         (STATED, &[SLOTS, "execution.disk.iops=100"], &["execution.root=Pipelined"], &[]),
+        (STATED, &BUILDERS, &["execution.root=Pipelined"], &["chain.builders.builder.speed"]),
+        (STATED, &BUILDERS[..2], &["execution.cores=2", "execution.root=Pipelined"], &[]),
+        (STATED, &BUILDERS[..2], &["execution.cores=2"], &["execution.cores"]),
+        (STATED, &[SLOTS, r#"execution.state.cache="64 GiB""#], &[], &["execution.state.cache"]),
         (STATED, &HOSTS, &[], &["host.machine_p90"]),
         (STATED, &HOSTS, &["rollups.0.derivers=1"], &[]),
         (STATED, &HOSTS, &["rollups.0.sequencing=Based()"], &[]),
@@ -310,8 +314,9 @@ fn a_machine_whose_execution_is_stated_draws_a_warning_unless_its_speed_counts()
     ];
     for (steps, set, further, expected) in cases {
         let warnings = parse(steps, &[set, further].concat()).expect("a scenario").warnings;
-        let is_of_machine =
-            |path: &&str| ["cores", "speed", "machine_p90", "iops"].iter().any(|end| path.ends_with(end));
+        let is_of_machine = |path: &&str| {
+            ["cores", "speed", "machine_p90", "iops", "cache"].iter().any(|end| path.ends_with(end))
+        };
         let warned: Vec<&str> =
             warnings.iter().map(|warning| warning.path.as_str()).filter(is_of_machine).collect();
         assert_eq!(warned, expected, "{steps} {further:?}");

@@ -30,7 +30,8 @@ pub(super) fn warnings(context: &Context<'_>, subject: CheckedChain<'_>) {
         } else if chain.epochs().is_none() && !executor.uses_cores(model) {
             if_minor(context, &format!("{path}.cores"), "Serial uses one core");
         } else if chain.epochs().is_none() {
-            steps::warn_of_machines(context, "chain.steps", &chain.path.steps, path);
+            let is_root_pipelined = steps::pipelines_root(&chain.execution, &chain.state);
+            steps::warn_of_machines(context, "chain.steps", &chain.path.steps, path, is_root_pipelined);
         }
     }
     let Some(beacon) = chain.beacon.as_ref() else { return };

@@ -9,7 +9,9 @@ use crate::resolve::Context;
 use crate::warnings::{Message, WarningKind, if_minor, if_written};
 use sim_model::consensus::params::ConsensusPlan;
 use sim_model::consensus::steps::{Step, StepPlace, StepResource};
-use sim_model::execution::state_model::Root;
+use sim_model::execution::params::ExecutionPlan;
+use sim_model::execution::profile::TrieCosts;
+use sim_model::execution::state_model::{Root, StateModel};
 use sim_model::gossip::params::{ForwardRule, GossipPlan};
 use sim_model::keys::group::{GroupBuilder, list, text};
 use sim_model::keys::tree::Node;
@@ -28,21 +30,33 @@ const TIME_MAX_NS: u64 = 3_600_000_000_000;
 /// A step that takes this many block intervals probably has a wrong unit, even where blocks may take as long as they need.
 const INTERVALS_MAX: u64 = 100;
 /// The keys that change only the modelled time of execution, and not that of writing.
-const OF_EXECUTION: [&str; 8] = [
+const OF_EXECUTION: [&str; 6] = [
     "execution.algorithm",
     "execution.conflicts",
-    "execution.cores",
     "execution.evm",
     "execution.prefetch",
-    "execution.root_batch",
     "execution.signature_time",
     "execution.wasm",
 ];
+/// The keys that change the time of the state root as well.
+const OF_ROOT: [&str; 7] = [
+    "execution.cached",
+    "execution.cores",
+    "execution.disk.iops",
+    "execution.disk.latency",
+    "execution.root_batch",
+    "execution.state.cache",
+    "execution.state.locality",
+];
 
-/// Those keys and the ones of reads from the disk, unless a pipelined state root reads beside the stated execution.
-fn keys_of_execution(root: Option<Root>) -> impl Iterator<Item = &'static str> {
-    let of_reads = ["execution.disk.iops", "execution.disk.latency"];
-    OF_EXECUTION.into_iter().chain(of_reads.into_iter().filter(move |_| root != Some(Root::Pipelined)))
+/// Whether the state root is computed behind execution, where no step replaces its time.
+pub(super) fn pipelines_root(execution: &ExecutionPlan, state: &StateModel) -> bool {
+    state.root.or_else(|| Some(TrieCosts::of(&execution.profile)?.root)) == Some(Root::Pipelined)
+}
+
+/// The keys whose only effect is on a time that a stated execution replaces.
+fn keys_of_execution(is_root_pipelined: bool) -> impl Iterator<Item = &'static str> {
+    OF_EXECUTION.into_iter().chain(OF_ROOT.into_iter().filter(move |_| !is_root_pipelined))
 }
 
 /// A time that some nodes spend on each block.
@@ -88,7 +102,7 @@ pub(crate) fn resolve(
     let mut keys = Vec::new();
     // Rollups inherit the keys of execution.
     if model.rollups.is_empty() {
-        keys.extend(keys_of_execution(chain.state.root));
+        keys.extend(keys_of_execution(pipelines_root(&chain.execution, &chain.state)));
         keys.extend((!follows_hosts).then_some("host.execution_p90"));
     }
     // Sequencers and followers have exactly the speed of their hardware.
@@ -105,8 +119,15 @@ fn follow_machines(steps: &[Step]) -> bool {
 }
 
 /// Warns of the CPU of the dedicated `machines` if a step at `path` replaces their execution.
-pub(super) fn warn_of_machines(context: &Context<'_>, path: &str, steps: &[Step], machines: &str) {
-    let keys = std::iter::once("cores").chain((!follow_machines(steps)).then_some("speed"));
+pub(super) fn warn_of_machines(
+    context: &Context<'_>,
+    path: &str,
+    steps: &[Step],
+    machines: &str,
+    is_root_pipelined: bool,
+) {
+    let keys = [("cores", is_root_pipelined), ("speed", follow_machines(steps))];
+    let keys = keys.into_iter().filter(|(_, counts)| !counts).map(|(key, _)| key);
     warn_of_replaced(context, path, steps, keys.map(|key| format!("{machines}.{key}")));
 }
 
@@ -126,14 +147,15 @@ pub(crate) fn resolve_of_fleets(
                 context.warn(&format!("{path}.{position}.{name}"), message);
             }
         }
+        let is_root_pipelined = pipelines_root(&fleet.execution, &fleet.state);
         warn_of_replaced(
             context,
             &path,
             &steps,
-            keys_of_execution(fleet.state.root).map(|key| format!("rollups.{index}.{key}")),
+            keys_of_execution(is_root_pipelined).map(|key| format!("rollups.{index}.{key}")),
         );
         for role in ["sequencer", "follower"] {
-            warn_of_machines(context, &path, &steps, &format!("rollups.{index}.{role}"));
+            warn_of_machines(context, &path, &steps, &format!("rollups.{index}.{role}"), is_root_pipelined);
         }
         model.rollups[index].steps = steps;
     }
@@ -326,7 +348,11 @@ fn warn_of_replaced(context: &Context<'_>, path: &str, steps: &[Step], keys: imp
     };
     let Some(position) = steps.iter().position(replaces) else { return };
     for key in keys {
-        if_minor(context, &key, &format!("`{path}.{position}` replaces the time that this would change"));
+        if_minor(
+            context,
+            &key,
+            &format!("`{path}.{position}` replaces the time of execution that this would change"),
+        );
     }
 }
 
