@@ -210,14 +210,16 @@ fn an_economy_refuses_the_keys_of_the_other() {
 #[test]
 fn users_reach_an_l1_as_those_of_its_preset_do_even_if_its_workload_is_empty() {
     for workload in ["", "workload: Empty,"] {
-        for delivery in ["", "delivery: Gossip"] {
+        // Without the preset's value, a slot of 1 s would give gossip a bundle of 500 ms.
+        let unbatched = r#"chain: (batches: None, slot: "1 s"),"#;
+        for (chain, delivery) in [("", ""), ("", "delivery: Gossip"), (unbatched, "delivery: Gossip")] {
             let text = format!(
-                r#"(version: 2, base: "aptos", nodes: (count: 8), {workload} rollups: [Fleet()],
+                r#"(version: 2, base: "aptos", nodes: (count: 8), {chain} {workload} rollups: [Fleet()],
                 economy: (demand: (rate: "2 tx/s", {delivery}), l1: (users: "30 %")))"#
             );
             let model = crate::common::uniform::parse(&text, &[]).expect("a scenario").base;
             let users = model.chains[0].workload.users().expect("the economy's users");
-            assert_eq!(users.bundle_ns, 50_000_000, "{workload} {delivery}");
+            assert_eq!(users.bundle_ns, 50_000_000, "{chain} {workload} {delivery}");
         }
     }
 }
