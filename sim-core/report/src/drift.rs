@@ -31,7 +31,7 @@ use sim_model::rollup::record::FleetRecord;
 use std::collections::BTreeMap;
 
 pub(crate) use course::Course;
-pub(crate) use queues::{Queue, price};
+pub(crate) use queues::Queue;
 pub(crate) use series::{PARTS, Period, Series, Span};
 
 /// What is not steady in a run.

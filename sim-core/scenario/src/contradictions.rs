@@ -21,6 +21,7 @@ use sim_model::kernel::math;
 use sim_model::keys::thousands;
 use sim_model::keys::units::{Duration, GasAmount, Price, Size, TxRate};
 use sim_model::model::{ChainModel, FleetModel, Model};
+use sim_model::records::format::price;
 use sim_model::rollup::bridge::params::{BridgeKind, PolicyPlan};
 use sim_model::rollup::params::{FeesPlan, OrderPlan, SequencingPlan};
 use sim_model::workload::economy::BALANCE_WEI;
@@ -234,13 +235,16 @@ fn chain_users(context: &Context<'_>, model: &Model, chain: &ChainModel, users: 
         falling_fee(context, model, chain, users);
     }
     if last > most {
-        let falls =
-            if last < first { format!(" and falls to {} at most", Price(last)) } else { String::new() };
+        let falls = if last < first {
+            format!(" and falls to {} at most", price(last as f64))
+        } else {
+            String::new()
+        };
         let message = format!(
             "the base fee starts at {}{falls}, and fewer than 0.1 % of users pay more than {}: blocks stay empty; lower \
              it, or raise `workload.max_fee`",
-            Price(first),
-            Price(most)
+            price(first as f64),
+            price(most as f64)
         );
         context.warn(at, message);
     }
@@ -428,8 +432,8 @@ impl FleetCheck<'_> {
             let message = format!(
                 "the base fee is never below {}, and fewer than 0.1 % of users pay more than {}: blocks stay empty; lower \
                  it, or raise `{}`",
-                Price(least),
-                Price(most),
+                price(least as f64),
+                price(most as f64),
                 self.path("demand.max_fee")
             );
             let at = if self.context.written(&self.path("base_fee")) { "base_fee" } else { what };

@@ -1,7 +1,7 @@
 //! Numbers and untrusted text, as a window shows them.
 
 pub use sim_model::keys::plural;
-pub use sim_model::records::format::{change, count, duration, percent, prefixed, three_digits};
+pub use sim_model::records::format::{change, count, duration, percent, prefixed, price, three_digits};
 
 /// A round time in s, for an axis: `20 ms`, `5 s`, `10 min`, `2 h`, `7 d`.
 pub fn round_time(seconds: f64) -> String {

@@ -53,7 +53,7 @@ pub fn show(ui: &mut Ui, cx: &Cx<'_>, block: &BlockSummary) {
                 ),
             ),
             ("gas", gas),
-            ("base fee", format!("{} gwei", format::three_digits(block.base_fee_wei as f64 / 1e9))),
+            ("base fee", format::price(block.base_fee_wei as f64)),
             ("execution", format!("{} at the median node", format::duration(block.execution_ns))),
             (
                 "in parallel",

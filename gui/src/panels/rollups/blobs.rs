@@ -1,6 +1,5 @@
 //! Blobs of the L1's latest blocks against target and limit, and the price of blob gas.
 
-use super::chains::gwei;
 use crate::chart::ChartView;
 use crate::theme::Tokens;
 use crate::widgets::nothing;
@@ -61,7 +60,7 @@ pub fn show(ui: &mut Ui, tokens: &Tokens, blocks: &[BlobBlockRecord]) {
                 block.max
             ));
             let price = u64::try_from(block.blob_fee_wei).unwrap_or(u64::MAX);
-            ui.label(format!("blob gas price {}", gwei(price)));
+            ui.label(format!("blob gas price {}", format::price(price as f64)));
             ui.label(format!("batches and proofs: {} included, {} eligible", block.offers, block.eligible));
         });
     }

@@ -65,20 +65,12 @@ fn row(ui: &mut Ui, tokens: &Tokens, rollup: &RollupView, share: f32) {
         text(ui, format::prefixed(rollup.gas_used as f64).trim().to_owned());
     });
     text(ui, format::count(rollup.blocks));
-    text(ui, gwei(rollup.base_fee_wei));
+    text(ui, format::price(rollup.base_fee_wei as f64));
     text(ui, format::count(rollup.waiting));
     text(ui, format::bytes(rollup.unposted_bytes));
     text(ui, format::count(rollup.batches.into()));
     if let Some(price) = rollup.price {
         text(ui, format!("{price:.4}"));
-    }
-}
-
-/// A price of gas: `0.020 gwei`, or `40 wei` where it is tiny.
-pub fn gwei(wei: u64) -> String {
-    match wei {
-        0..10_000 => format!("{} wei", format::count(wei)),
-        _ => format!("{} gwei", format::three_digits(wei as f64 / 1e9)),
     }
 }
 
@@ -124,7 +116,7 @@ pub fn drawing(view: &FleetView) -> Option<String> {
             colour: paper::resource_colour(Resource::Execution),
             tip: format!("{}gas", format::prefixed(rollup.gas_used as f64)),
         }],
-        end: gwei(rollup.base_fee_wei),
+        end: format::price(rollup.base_fee_wei as f64),
         group_start: false,
     };
     let rows: Vec<StackedBar> = view.busiest.iter().take(24).map(row).collect();

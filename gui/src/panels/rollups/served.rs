@@ -31,7 +31,7 @@ impl Unit {
     fn text(self, value: f64) -> String {
         match self {
             Self::Seconds => format::duration((value * 1e9) as u64),
-            Self::Gwei => format!("{} gwei", format::three_digits(value)),
+            Self::Gwei => format::price(value * 1e9),
             Self::Percent => format!("{} %", format::three_digits(value)),
         }
     }
@@ -114,13 +114,12 @@ pub fn waits(ui: &mut Ui, cx: &Cx<'_>) {
 /// How much room there is for data.
 fn in_words(blobs: Blobs) -> String {
     let full = format::percent(blobs.full as f64 / blobs.blocks.max(1) as f64);
-    let price = |wei: u128| super::chains::gwei(u64::try_from(wei).unwrap_or(u64::MAX));
     format!(
         "{full} of L1 blocks are full of blobs (limit {}, mean {}); blob gas price {}, peak {}",
         blobs.max,
         format::three_digits(blobs.mean),
-        price(blobs.fee_wei[0]),
-        price(blobs.fee_wei[1]),
+        format::price(blobs.fee_wei[0] as f64),
+        format::price(blobs.fee_wei[1] as f64),
     )
 }
 

@@ -15,6 +15,15 @@ pub fn three_digits(value: f64) -> String {
     }
 }
 
+/// A price of gas: `7 wei`, `0.0500 gwei`, `14.2 gwei`.
+pub fn price(wei: f64) -> String {
+    if wei < 1e6 {
+        format!("{} wei", count(wei.round() as u64))
+    } else {
+        format!("{} gwei", three_digits(wei / 1e9))
+    }
+}
+
 /// A number with the given decimals, and without a sign if it is rounded to zero.
 fn fixed(value: f64, decimals: usize) -> String {
     let text = format!("{value:.decimals$}");
@@ -257,6 +266,12 @@ mod tests {
         assert_eq!(duration_or_never(None), "never");
         assert_eq!(signed_duration(-380_000_000), "-380 ms");
         assert_eq!(signed_duration(0), "0 ns");
+    }
+
+    #[test]
+    fn a_price_is_in_the_unit_that_shows_its_digits() {
+        let prices = [7.0, 20_000.0, 5e7, 14_234_567_891.0].map(price);
+        assert_eq!(prices, ["7 wei", "20,000 wei", "0.0500 gwei", "14.2 gwei"]);
     }
 
     #[test]

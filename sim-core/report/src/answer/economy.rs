@@ -2,14 +2,13 @@
 
 use super::facts::Statement;
 use super::{Reported, Run, Subject};
-use crate::drift::price;
 use crate::economy::{self, EconomySummary, VenueView, effective_number};
 use crate::metrics::ECONOMY_COST_GWEI;
 use crate::rollup_summary::over;
 use crate::saturation;
 use sim_model::kernel::cold_sort::ColdSort;
 use sim_model::model::Model;
-use sim_model::records::format::{count, percent, three_digits};
+use sim_model::records::format::{count, percent, price, three_digits};
 use sim_model::records::record::{RunRecord, SecondStart};
 use sim_model::rollup::economy::forecast::RollupBottleneck;
 use sim_model::rollup::economy::record::DISTINCT;

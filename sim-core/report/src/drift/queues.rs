@@ -3,8 +3,7 @@
 use super::series::{PARTS, Period, Samples, Scale, Series};
 use crate::rollup_summary::Fleet;
 use sim_model::kernel::cold_sort::ColdSort;
-use sim_model::keys::units::Price;
-use sim_model::records::format::{count, duration, three_digits};
+use sim_model::records::format::{count, duration, price};
 use sim_model::records::latency::is_timed;
 use sim_model::records::record::{BlockRecord, RunRecord, SlotRecord, TripRecord};
 use sim_model::records::rows::counts;
@@ -111,10 +110,6 @@ impl Quantity {
             ..self.finding(drifts)
         })
     }
-}
-
-pub(crate) fn price(wei: f64) -> String {
-    if wei < 1e6 { Price(wei as u64).to_string() } else { format!("{} gwei", three_digits(wei / 1e9)) }
 }
 
 /// The medians of values that belong to the measured blocks of a chain.

@@ -30,6 +30,7 @@ use sim_model::model::frontier::FrontierSpec;
 use sim_model::model::intervention::Change;
 use sim_model::model::{ChainModel, FleetModel, Model, NodesModel};
 use sim_model::net::params::LatencyTable;
+use sim_model::records::format::price;
 use sim_model::workload::params::{FillPlan, WorkloadPlan};
 use std::collections::BTreeMap;
 
@@ -307,10 +308,7 @@ pub(crate) fn described(chain: &ChainModel) -> String {
         return protocol;
     }
     let limit = frontier::shown_gas_limit(chain);
-    let base_fee = match chain.first_base_fee_wei() {
-        wei @ 1_000_000..1_000_000_000 => format!("{} gwei", wei as f64 / 1e9),
-        wei => Price(wei).to_string(),
-    };
+    let base_fee = price(chain.first_base_fee_wei() as f64);
     let limits = chain.block_limits();
     let size = Size(limits.size_bytes);
     let count = limits.transactions.map(|most| format!(", {}", plural(most, "transaction")));
