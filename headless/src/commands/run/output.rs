@@ -92,7 +92,11 @@ pub fn work(
     if details && records.iter().any(|r| r.blocks.iter().any(|b| b.recorded.is_some())) {
         writeln!(out, "{}", recorded_line(&records[0]))?;
     }
-    records.iter().filter(|_| details).flat_map(rollups::lines).try_for_each(|line| writeln!(out, "{line}"))
+    let lines: Vec<_> = records.iter().filter(|_| details).flat_map(rollups::lines).collect();
+    if !lines.is_empty() && runs > records.len() {
+        writeln!(out, "The rollups, with the first seed:")?;
+    }
+    lines.iter().try_for_each(|line| writeln!(out, "{line}"))
 }
 
 /// How many recorded blocks matched their headers.

@@ -3,8 +3,8 @@
 use crate::sections::workload::in_wasm;
 use sim_model::chain::fork::Fork;
 use sim_model::kernel::math;
-use sim_model::keys::thousands;
 use sim_model::keys::units::{BitRate, Duration, GasAmount, Real, Share, Size, TxRate};
+use sim_model::keys::{plural, thousands};
 use sim_model::model::FleetModel;
 use sim_model::rollup::params::{Atomic, SequencingPlan, SharesPlan};
 use sim_model::rollup::presets::Limits;
@@ -31,7 +31,11 @@ pub(crate) fn described(fleet: &FleetModel) -> String {
         format!(", confirmed every {},", Duration(rules.soft_ns))
     };
     let proof = fleet.proof.map_or("no proofs".to_owned(), |proof| {
-        format!("proofs after {} and {}", Duration(proof.latency_ns), Duration(proof.window_ns))
+        format!(
+            "proofs after {}, which take effect {} after they are final",
+            Duration(proof.latency_ns),
+            Duration(proof.window_ns)
+        )
     });
     let liquidity = match &fleet.liquidity {
         None => String::new(),
@@ -77,7 +81,7 @@ pub(crate) fn described(fleet: &FleetModel) -> String {
         },
     );
     let full = fleet.data_layer.map_or_else(
-        || format!("{} blobs", batcher.target_blobs),
+        || plural(batcher.target_blobs, "blob"),
         |layer| {
             format!("{} to an external layer of {}", Size(layer.batch_bytes), BitRate(layer.throughput_bps))
         },
