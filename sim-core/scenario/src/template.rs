@@ -4,8 +4,10 @@
 //! |---|---|
 //! | `today.rs` | which changes keep an economy's fitted appeals |
 //! | `small_l1.rs` | mainnet's defaults where the question is about rollups |
+//! | `whole_epochs.rs` | the default length of a run where the question is about finality |
 
 mod small_l1;
+mod whole_epochs;
 mod today;
 
 pub use today::Today;
@@ -214,6 +216,9 @@ impl Template {
     fn with_defaults(&self, mut tree: Node) -> Node {
         if small_l1::applies(&self.tree, &self.preset, &self.sources, self.hooks) {
             small_l1::apply(&mut tree, &self.sources);
+        }
+        if whole_epochs::applies(&self.tree, &self.sources, self.hooks) {
+            whole_epochs::apply(&mut tree, &self.sources);
         }
         tree
     }

@@ -1,6 +1,6 @@
 //! Finality by epochs, and what attestations cost.
 
-use crate::beacon_support::{MS, SLOT_NS, assert_within, measured, metric, run};
+use crate::beacon_support::{MS, SLOT_NS, assert_within, measured, metric, parse, run};
 use sim_core::RunRecord;
 use sim_model::net::message::MessageKind;
 use sim_report::slots;
@@ -56,6 +56,28 @@ fn finality_stops_without_two_thirds_and_returns_with_them() {
 fn outputs_say_which_finality_a_run_has() {
     assert!(sentence(&with_epochs(&["run.blocks=2"])).contains("beyond the end of the run"));
     assert!(sentence(&run(&["run.blocks=2"])).contains("single-slot"));
+}
+
+#[test]
+fn a_question_about_finality_measures_whole_epochs_unless_the_length_is_written() {
+    let text = r#"(version: 2, answer: "rollup_final_p50_ms", rollups: [Fleet()])"#;
+    let length = |set: &[&str]| {
+        let scenario = parse(text, set).expect("a scenario");
+        (scenario.base.run.blocks, scenario.warnings.iter().any(|warning| warning.path == "run.blocks"))
+    };
+    assert_eq!(length(&[]), (32, false));
+    assert_eq!(length(&["chain.epochs.slots=4"]), (8, false));
+    assert_eq!(length(&["chain.epochs.slots=48", r#"answer="final_p50_ms""#]), (48, false));
+    assert_eq!(length(&["run.blocks=6"]), (6, true));
+    assert_eq!(length(&[r#"answer="soft_p50_ms""#]), (5, false));
+}
+
+#[test]
+fn a_node_of_a_small_network_verifies_as_long_as_one_of_a_large_network() {
+    // A node's 2 of 64 subnets have 7,140 attestations, which take its four cores 1.8 s. With the 16 subnets that it has among
+    // 16 nodes, they would take 14 s, and most would miss the aggregation at 8 s.
+    let record = run(&["nodes.count=16", "consensus.committees=64", "chain.epochs=(slots: 4)"]);
+    assert_within(metric(&record, "participation_share"), 0.99, 1.0);
 }
 
 #[test]

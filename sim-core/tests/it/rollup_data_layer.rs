@@ -59,6 +59,24 @@ fn a_steady_batch_is_completed_after_the_users_have_stopped_and_they_pay_only_fo
 }
 
 #[test]
+fn steady_batches_are_due_evenly_over_their_cycle_after_a_short_run() {
+    // The users stop after 8 s. Each rollup needs about three minutes to fill its blob, and the run waits for finality.
+    let record = run_text(
+        r#"(version: 2, base: "ideal-ethereum", run: (blocks: 2, warm_up: 0), nodes: (count: 24), workload: Empty,
+        chain: (slot: "4 s", attest_by: "1 s", epochs: (slots: 32, until_final: true), attestations: (validators: 4096)),
+        rollups: [Fleet(count: 100, sequencers: 4, demand: (rate: "1000 tx/s", accounts: 400, mix: { "transfer": 1 }),
+            batch: (target_blobs: 1, compression: 1, max_delay: "1 h"))])"#,
+    );
+    let first = record.rollups.batches.iter().filter(|batch| batch.number == 0);
+    let mut due_ns: Vec<u64> = first.map(|batch| batch.due_ns).collect();
+    due_ns.sort_unstable();
+    assert_eq!(due_ns.len(), 100);
+    // The quartiles of uniform times are in a ratio of a third, with a deviation of 0.05 in a sample of a hundred.
+    let ratio = due_ns[25] as f64 / due_ns[75] as f64;
+    assert!((0.18..0.48).contains(&ratio), "{ratio}");
+}
+
+#[test]
 fn an_external_layer_takes_its_upload_and_its_latency_and_charges_by_the_byte() {
     let layer = |keys: &str| {
         run(10, &format!(r#"{TRANSFERS}, batch: (compression: 1, external: (size: "20 kB", {keys}))"#))

@@ -127,6 +127,9 @@ fn is_zero(value: &u64) -> bool {
     *value == 0
 }
 
+/// `SLOTS_PER_EPOCH`.
+pub const EPOCH_SLOTS: u32 = 32;
+
 /// Epochs: each validator attests once per epoch, and finality takes two justified epochs (Casper FFG).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
 #[settings(EpochsSpec)]
@@ -322,7 +325,18 @@ impl Layout {
 
     /// Simulated subnets that a node subscribes to. In a small network it has more, so that each has four of `nodes` members.
     pub fn subnets_per_node(&self, plan: &AttestationsPlan, nodes: u32) -> u32 {
-        (plan.subnets_per_node / self.merged).max((4 * self.subnets).div_ceil(nodes.max(1))).min(self.subnets)
+        self.own_subnets(plan).max((4 * self.subnets).div_ceil(nodes.max(1))).min(self.subnets)
+    }
+
+    /// Those of them that it would have in a large network.
+    pub fn own_subnets(&self, plan: &AttestationsPlan) -> u32 {
+        (plan.subnets_per_node / self.merged).min(self.subnets)
+    }
+
+    /// The time to verify a simulated attestation, ns. It is shorter where a small network adds subnets, so that a node has
+    /// as much work as in a large one.
+    pub fn verify_ns(&self, plan: &AttestationsPlan, nodes: u32) -> u64 {
+        plan.verify_ns * u64::from(self.own_subnets(plan)) / u64::from(self.subnets_per_node(plan, nodes))
     }
 }
 

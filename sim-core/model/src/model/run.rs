@@ -10,11 +10,12 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
 #[settings(RunKeys)]
 pub struct RunPlan {
-    /// Blocks (slots) measured after the warm-up.
+    /// Blocks (slots) measured after the warm-up. A question about the rollups of `mainnet` lowers the default to 5, and one about
+    /// finality rounds it up to whole epochs.
     #[key(range = "1..=1_000_000")]
     pub blocks: u32,
     /// Blocks (slots) simulated before measurement starts and excluded from the statistics, so that links, mempools and the
-    /// base fee can reach a steady state.
+    /// base fee can reach a steady state. A question about the rollups of `mainnet` lowers the default to 1.
     #[key(range = "0..=1_000_000")]
     pub warm_up: u32,
     /// The number of event queues among which the nodes are divided. It has no key: tests raise it to check that no result changes.

@@ -208,11 +208,11 @@ pub enum Atomic {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, Settings)]
 #[settings(BatcherKeys)]
 pub struct BatcherPlan {
-    /// A batch is due this long after its first transaction.
+    /// A batch is due this long after its first transaction. Default: that of the rollup's `preset`.
     #[key(max_delay: Duration, range = "1 s..=30 days")]
     #[cost(None)]
     pub max_delay_ns: u64,
-    /// A batch is due earlier once it is expected to fill this many blobs.
+    /// A batch is due earlier once it is expected to fill this many blobs. Default: that of the rollup's `preset`.
     #[key(range = "1..=max_blobs")]
     pub target_blobs: u32,
     /// Maximum number of blobs per batch. Allowed: 1 to the maximum per transaction.

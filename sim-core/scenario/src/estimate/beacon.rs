@@ -85,7 +85,7 @@ fn attestations(model: &Model, chain: &ChainModel) -> Option<[Messages; 2]> {
         messages(
             layout.vote_messages,
             share,
-            f64::from(layout.votes) * rules.verify_ns as f64,
+            f64::from(layout.votes) * layout.verify_ns(rules, model.nodes.count) as f64,
             chain.consensus.clock().vote_bytes,
         ),
         messages(

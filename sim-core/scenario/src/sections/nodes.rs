@@ -27,7 +27,7 @@ use std::sync::Arc;
 /// The nodes: their number, regions, hardware and stake.
 #[derive(Clone, Debug, PartialEq, Keys)]
 pub struct NodesSpec {
-    /// Number of nodes. Allowed: 2 to 10,000,000.
+    /// Number of nodes. Allowed: 2 to 10,000,000. A question about the rollups of `mainnet` lowers the default, usually to 30.
     pub count: Option<u64>,
     /// A table with a node in each row, such as "nodes.csv" or "nodes.csv.gz", or a GraphML or GML file with node attributes.
     /// Its columns can be `node` or `index`, `peer_id`, `region`, `city`, `country` (name or ISO code), `continent`, `latitude`

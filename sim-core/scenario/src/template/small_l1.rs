@@ -42,7 +42,7 @@ pub(super) fn apply(tree: &mut Node, sources: &Sources) {
     }
 }
 
-fn number(node: &Node) -> Option<u64> {
+pub(super) fn number(node: &Node) -> Option<u64> {
     match &node.value {
         TreeValue::Number(digits) => sim_model::keys::whole_number(digits),
         _ => None,

@@ -95,6 +95,8 @@ impl Round {
 pub(crate) struct Attestations {
     plan: AttestationsPlan,
     layout: Layout,
+    /// [`Layout::verify_ns`].
+    verify_ns: u64,
     pub(super) validators: Validators,
     slot: SimDuration,
     /// The first of the network's subnets that carry them.
@@ -116,11 +118,14 @@ impl Attestations {
         first_subnet: u32,
         candidates: Vec<Vec<NodeId>>,
         verifiers: Verifiers,
+        nodes: u32,
     ) -> Self {
+        let layout = Layout::new(clock, epochs);
         Self {
             plan: epochs.attestations.clone(),
-            layout: Layout::new(clock, epochs),
-            validators: Validators::new(Layout::new(clock, epochs), epochs.slots, schedule.clone()),
+            layout,
+            verify_ns: layout.verify_ns(&epochs.attestations, nodes),
+            validators: Validators::new(layout, epochs.slots, schedule.clone()),
             slot: SimDuration(clock.slot_ns),
             first_subnet,
             candidates: candidates.into(),
@@ -325,9 +330,7 @@ impl Attestations {
             return PassOn::Later;
         }
         let (messages, each_ns) = match kind {
-            MessageKind::Vote => {
-                (part(self.layout.votes, self.layout.vote_messages, index), self.plan.verify_ns)
-            }
+            MessageKind::Vote => (part(self.layout.votes, self.layout.vote_messages, index), self.verify_ns),
             _ => (self.aggregates_in(index), self.plan.verify_aggregate_ns),
         };
         let verified = self.verifiers.run(cx.fabric, node, now, messages, each_ns);

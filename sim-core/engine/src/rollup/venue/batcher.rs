@@ -355,7 +355,7 @@ impl Batcher {
         for rollup in (host as u32..count).step_by(self.hosts.len()) {
             let place = cx.core.place(rollup);
             if let Some(channel) = self.channels.get_mut(place) {
-                channel.continue_after(last_ns, cx.core.active[place].totals.raw_bytes);
+                channel.continue_after(&cx.core.config.plan, last_ns, cx.core.active[place].totals.raw_bytes);
                 self.schedule_rest(cx, place);
             }
         }

@@ -87,7 +87,7 @@ impl BatchChannel {
         self.deadline_ns(&plan.batcher).saturating_sub(now_ns).min(self.inflow.map_or(u64::MAX, filling_ns))
     }
 
-    /// Estimates what it held before the run from what has entered since.
+    /// Estimates what it held before the run from what has entered since. That is too little until the first cycle ends.
     pub fn carry_earlier(&mut self, plan: &FleetModel, sizes: &mut Sizes) {
         if self.ratio_ppm == 0 && self.txs.bytes() >= SAMPLE_BYTES {
             let (_, contents) = self.txs.prefix(4 * SAMPLE_BYTES);
@@ -101,8 +101,12 @@ impl BatchChannel {
     }
 
     /// The users have stopped at `last_ns`, after sending `raw_bytes`.
-    pub fn continue_after(&mut self, last_ns: u64, raw_bytes: u64) {
+    pub fn continue_after(&mut self, plan: &FleetModel, last_ns: u64, raw_bytes: u64) {
         let rate = raw_bytes as f64 * self.ratio_ppm() as f64 / 1e6 / last_ns as f64;
+        if self.phase > 0.0 {
+            let cycle_bytes = (rate * plan.batcher.max_delay_ns as f64).min(plan.full_batch_bytes() as f64);
+            self.carried_bytes = self.phase * cycle_bytes;
+        }
         self.inflow = (rate > 0.0).then_some((rate, last_ns));
     }
 

@@ -132,6 +132,7 @@ impl Builder<'_> {
                     first_subnet,
                     candidates,
                     verifiers(),
+                    model.nodes.count,
                 );
                 // Rollups post their last batches after the measured slots.
                 let posting =

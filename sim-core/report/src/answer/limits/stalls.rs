@@ -93,7 +93,7 @@ pub(crate) fn verification_overload(model: &Model, summary: &ArmSummary) -> Opti
     let chain = model.chains.first()?;
     let (clock, epochs) = (chain.consensus.slots()?, chain.epochs()?);
     let layout = Layout::new(clock, epochs);
-    let subscribed = layout.subnets_per_node(&epochs.attestations, model.nodes.count);
+    let subscribed = layout.own_subnets(&epochs.attestations);
     let attestations = u64::from(layout.votes) * u64::from(subscribed) / u64::from(layout.subnets);
     let work_ns = attestations as f64 * epochs.attestations.verify_ns as f64;
     // Half of a node's cores verify.
