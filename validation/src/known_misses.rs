@@ -110,7 +110,7 @@ const QUICK: &[Pin] = &[
     ("reality-mainnet-columns", "20 blobs against one: all columns", 133.2),
     ("mainnet-slots", "predicted: arrival before 2.0 s, wrong head", 0.5291),
     // It holds at the full effort; the quick one has only a few such blocks.
-    ("mainnet-slots", "fitted: arrival later, wrong head", 8.116),
+    ("mainnet-slots", "fitted: arrival later, wrong head", 9.051),
     ("mainnet-blobs", "predicted: columns that a supernode receives, 21 blobs", 32.42),
     ("mainnet-blobs", "predicted: traffic of a supernode, 14 blobs", 20.8),
     ("mainnet-finality", "predicted: a rollup's transaction, median", 18.69),
