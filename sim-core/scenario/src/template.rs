@@ -4,7 +4,7 @@
 //! |---|---|
 //! | `today.rs` | which changes keep an economy's fitted appeals |
 //! | `small_l1.rs` | mainnet's defaults where the question is about rollups |
-//! | `whole_epochs.rs` | the default length of a run where the question is about finality |
+//! | `whole_epochs.rs` | the default length of a run that waits for finality |
 
 mod small_l1;
 mod whole_epochs;

@@ -59,7 +59,7 @@ fn outputs_say_which_finality_a_run_has() {
 }
 
 #[test]
-fn a_question_about_finality_measures_whole_epochs_unless_the_length_is_written() {
+fn a_run_that_waits_for_finality_measures_whole_epochs_unless_the_length_is_written() {
     let text = r#"(version: 2, answer: "rollup_final_p50_ms", rollups: [Fleet()])"#;
     let length = |set: &[&str]| {
         let scenario = parse(text, set).expect("a scenario");
@@ -69,7 +69,17 @@ fn a_question_about_finality_measures_whole_epochs_unless_the_length_is_written(
     assert_eq!(length(&["chain.epochs.slots=4"]), (8, false));
     assert_eq!(length(&["chain.epochs.slots=48", r#"answer="final_p50_ms""#]), (48, false));
     assert_eq!(length(&["run.blocks=6"]), (6, true));
-    assert_eq!(length(&[r#"answer="soft_p50_ms""#]), (5, false));
+    let other_answer = r#"answer="soft_p50_ms""#;
+    assert_eq!(length(&[other_answer]), (5, false));
+    assert_eq!(length(&[other_answer, "chain.epochs.until_final=false"]), (5, false));
+    for wait in [
+        "chain.epochs.until_final=true",
+        "execution.pipeline=AfterFinality",
+        "execution.pipeline=AfterFinality()",
+    ] {
+        assert_eq!(length(&[other_answer, wait]), (32, false), "{wait}");
+        assert_eq!(length(&[other_answer, wait, "run.blocks=6"]), (6, true), "{wait}");
+    }
 }
 
 #[test]

@@ -403,7 +403,7 @@ fn epochs(
         epochs.until_final =
             around.asks_for_finality || pipeline.follows_consensus() || around.blocks >= 2 * epochs.slots;
     }
-    if around.asks_for_finality && around.blocks < epochs.slots && context.prefix.is_empty() {
+    if epochs.until_final && around.blocks < epochs.slots && context.prefix.is_empty() {
         let message = format!(
             "the time to finality depends on a block's place in its epoch, so less than an epoch gives a biased answer; measure {} slots",
             epochs.slots
