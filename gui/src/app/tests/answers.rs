@@ -142,10 +142,10 @@ fn the_rows_of_an_answer_are_known_before_its_last_seed() {
 /// The GUI repeats the runs of a scenario for which the command took at most this long, s.
 const REPEATED_S: f64 = 10.0;
 
-/// The wall-clock time in the command's line `5 runs, 100 events, 1.5 s`.
+/// The wall-clock time in the command's line `5 runs, 100 events, 1.5 s`, which precedes the digest. A forecast has no events.
 fn seconds(printed: &str) -> f64 {
-    let after = printed.split_once(" events, ").expect("the command counts its events").1;
-    after.split(' ').next().and_then(|number| number.parse().ok()).expect("a time")
+    let costs = printed.lines().take_while(|line| !line.starts_with("digest ")).last().expect("an output");
+    costs.split(", ").find_map(|part| part.strip_suffix(" s")?.parse().ok()).expect("a time")
 }
 
 /// `LIGHTCONE_PRINTED` is a folder with what the command printed and wrote, and `LIGHTCONE_SCENARIOS` can list some of the scenarios.
